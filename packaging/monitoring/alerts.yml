@@ -73,7 +73,7 @@ groups:
           severity: warning
         annotations:
           summary: Tasks of {{ or $labels.service $labels.service_id }} keep restarting
-          description: Run "docker service logs {{ or $labels.service $labels.service_id }}".
+          description: Run "skep logs {{ or $labels.service $labels.service_id }}".
       - alert: SkepUpdatePaused
         expr: max without (instance) (skep_service_update_state{state=~"paused|rollback_paused"} and on (job, instance) swarm_manager_leader == 1) == 1
         for: 1m

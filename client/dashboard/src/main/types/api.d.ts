@@ -74,6 +74,7 @@ declare namespace Api {
     PreviousSpec?: ServiceSpec;
     Endpoint?: { Ports?: Port[]; VirtualIPs?: { NetworkID: string }[] };
     UpdateStatus?: { State: string; StartedAt: string; CompletedAt?: string; Message?: string };
+    Stopped?: boolean;
     ServiceStatus?: { RunningTasks: number; DesiredTasks: number };
   }
 

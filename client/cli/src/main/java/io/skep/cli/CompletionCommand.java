@@ -3,6 +3,8 @@ package io.skep.cli;
 import io.skep.cli.command.CommandContext;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -18,6 +20,37 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class CompletionCommand implements Runnable {
     private static final List<String> SHELLS = List.of("bash", "zsh");
+
+    /** Wraps picocli's function. The placeholders match the options with a value, and the commands before a service. */
+    private static final String SERVICE_NAMES = """
+
+    _complete_skep_services() {
+      local typed='skep ' word name i
+      local -a selection=()
+      for ((i = 1; i < COMP_CWORD; i++)); do
+        word=${COMP_WORDS[i]}
+        [[ ${COMP_WORDS[i+1]} != = ]] || ((i++))
+        case $typed:$word in
+          *:-c|*:--context|*:-H|*:--host|*:-p|*:--project-name|*:--file|*:--project-directory) selection+=("$word" "${COMP_WORDS[++i]}") ;;
+          'skep :-f') selection+=(--file "${COMP_WORDS[++i]}") ;;
+          VALUE_OPTIONS) ((i++)) ;;
+          *:-*) ;;
+          *) typed+="$word " ;;
+        esac
+      done
+      word=${COMP_WORDS[COMP_CWORD]}
+      [[ $i == "$COMP_CWORD" && $word != -* ]] || typed=
+      case $typed in
+        COMMANDS)
+          COMPREPLY=()
+          while read -r name; do
+            [[ $name != "$word"* ]] || COMPREPLY+=("$name")
+          done < <("${COMP_WORDS[0]}" service names "${selection[@]}" 2>/dev/null </dev/null) ;;
+        *) _complete_skep "$@" ;;
+      esac
+    }
+    complete -F _complete_skep_services -o default skep
+    """;
 
     private final CommandContext context;
 
@@ -38,6 +71,38 @@ final class CompletionCommand implements Runnable {
         }
         // One script serves both shells: in zsh it loads bashcompinit.
         context.out().print(AutoComplete.bash(spec.root().name(), spec.root().commandLine()));
+        List<CommandSpec> commands = withServices(spec.root()).toList();
+        context.out()
+                .print(SERVICE_NAMES
+                        .replace(
+                                "VALUE_OPTIONS",
+                                commands.stream()
+                                        .flatMap(command -> command.options().stream()
+                                                .filter(option -> option.arity().min() > 0)
+                                                .flatMap(option -> Stream.of(option.names()))
+                                                .map(name -> "'" + command.qualifiedName() + " '*:" + name))
+                                        .collect(Collectors.joining("|")))
+                        .replace(
+                                "COMMANDS",
+                                commands.stream()
+                                        .map(command -> "'" + command.qualifiedName() + " '"
+                                                + (command.positionalParameters()
+                                                                .getFirst()
+                                                                .isMultiValue()
+                                                        ? "*"
+                                                        : ""))
+                                        .collect(Collectors.joining("|"))));
+    }
+
+    /** Returns the commands whose first parameter is a service. */
+    private static Stream<CommandSpec> withServices(CommandSpec command) {
+        boolean takesService = command.name().equals("why")
+                || command.positionalParameters().stream()
+                        .limit(1)
+                        .anyMatch(first -> first.paramLabel().startsWith("SERVICE"));
+        return takesService
+                ? Stream.of(command)
+                : command.subcommands().values().stream().flatMap(each -> withServices(each.getCommandSpec()));
     }
 
     /** The completion candidates for SHELL. */

@@ -12,6 +12,8 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 
 /**
@@ -28,12 +30,16 @@ final class ErrorReporter {
     }
 
     /** Reports invalid options or arguments. */
-    int reportUsageError(CommandLine.ParameterException failure, String[] arguments) {
+    int reportUsageError(CommandLine.ParameterException failure, Supplier<CommandLine> skep) {
         CommandLine command = failure.getCommandLine();
+        String message = GlobalOptions.describe(failure);
+        Optional<String> suggestion = failure instanceof CommandLine.UnmatchedArgumentException unmatched
+                        && message.equals(failure.getMessage())
+                ? CommandSuggestions.describe(unmatched, skep)
+                : Optional.empty();
         print(
                 command.getErr(),
-                GlobalOptions.describe(failure) + "; see: "
-                        + command.getCommandSpec().qualifiedName() + " --help");
+                suggestion.orElse(message + "; see: " + command.getCommandSpec().qualifiedName() + " --help"));
         return CommandLine.ExitCode.USAGE;
     }
 

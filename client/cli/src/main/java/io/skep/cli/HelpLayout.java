@@ -14,9 +14,11 @@ final class HelpLayout {
             new Section(
                     "Monitor and troubleshoot",
                     List.of("status", "why", "logs", "notify", "top", "dashboard", "net", "doctor")),
+            new Section("Control services", List.of("service", "restart", "stop", "start")),
             new Section("Manage data", List.of("volume", "backup")),
             new Section(
-                    "Manage the cluster", List.of("cluster", "node", "address", "devices", "user", "access", "certs")),
+                    "Manage the cluster",
+                    List.of("cluster", "node", "swarm", "address", "devices", "user", "access", "certs")),
             new Section("Set up this host", List.of("daemon", "completion", "up", "down")));
 
     private record Section(String heading, List<String> commands) {}

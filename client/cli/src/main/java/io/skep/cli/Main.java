@@ -18,10 +18,13 @@ import io.skep.cli.net.NetCommand;
 import io.skep.cli.node.DevicesCommand;
 import io.skep.cli.node.NodeCommand;
 import io.skep.cli.node.RebalanceCommand;
+import io.skep.cli.node.SwarmCommand;
 import io.skep.cli.notify.NotifyCommand;
 import io.skep.cli.proxy.ProxyCommand;
 import io.skep.cli.registry.RegistryCommand;
 import io.skep.cli.secret.SecretCommand;
+import io.skep.cli.service.LifecycleCommand;
+import io.skep.cli.service.ServiceCommand;
 import io.skep.cli.stack.StackCommand;
 import io.skep.cli.status.StatusCommand;
 import io.skep.cli.status.TopCommand;
@@ -47,7 +50,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "skep",
-        description = "Manage a Skep cluster. For services, stacks, nodes and containers, use the docker CLI.",
+        description = "Manage a Skep cluster and its applications.",
         synopsisSubcommandLabel = "COMMAND",
         footer = {"skep stack deploy", "skep --context home status --format json"},
         mixinStandardHelpOptions = true,
@@ -111,7 +114,8 @@ public final class Main implements Runnable {
                             parsed.asCommandLineList().getLast().getCommandSpec(), terminal);
                     return failures.execute(parsed);
                 })
-                .setParameterExceptionHandler(failures::reportUsageError)
+                .setParameterExceptionHandler(
+                        (failure, _) -> failures.reportUsageError(failure, () -> commandLine(raw)))
                 .setExecutionExceptionHandler(failures::reportFailure);
     }
 
@@ -139,6 +143,11 @@ public final class Main implements Runnable {
         all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));
         all.put("secret", () -> SecretCommand.commandLine(terminal));
         all.put("status", () -> new CommandLine(new StatusCommand(terminal)));
+        all.put("start", () -> LifecycleCommand.start(terminal));
+        all.put("stop", () -> LifecycleCommand.stop(terminal));
+        all.put("restart", () -> LifecycleCommand.restart(terminal));
+        all.put("service", () -> ServiceCommand.commandLine(terminal));
+        all.put("swarm", () -> SwarmCommand.commandLine(terminal));
         all.put("top", () -> new CommandLine(new TopCommand(raw)));
         all.put("stack", () -> StackCommand.commandLine(terminal));
         all.put("update", () -> ImageUpdateCommand.commandLine(terminal));
@@ -156,7 +165,8 @@ public final class Main implements Runnable {
      */
     private static CommandLine ofScript(String description, String example) {
         Callable<Integer> unavailable = () -> {
-            throw new IOException("the client archive cannot run a local cluster; install the Skep package on Linux");
+            throw new IOException("the client archive cannot run a local cluster; install the Skep package on Linux."
+                    + " For a Compose project, use skep stack deploy or skep stack rm");
         };
         CommandSpec command = CommandSpec.wrapWithoutInspection(unavailable).mixinStandardHelpOptions(true);
         command.usageMessage().description(description).footer(example);

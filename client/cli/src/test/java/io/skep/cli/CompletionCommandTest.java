@@ -18,6 +18,7 @@ class CompletionCommandTest {
     /** Calls the function registered for skep as bash does when Tab is pressed at the end of a line. */
     private static final String PRESS_TAB = """
             source "$1"
+            skep() { [[ $* == 'service names -p blog' ]] && echo wiki || printf '%s\\n' web db; }
             COMP_LINE=$2 COMP_POINT=${#2}
             read -ra COMP_WORDS <<<"$COMP_LINE"
             COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
@@ -40,8 +41,14 @@ class CompletionCommandTest {
         assertThat(complete(script, "skep net ro")).containsExactly("rotate-keys");
         assertThat(complete(script, "skep certs renew --wi")).containsExactly("--within");
         assertThat(complete(script, "skep completion z")).containsExactly("zsh");
-        assertThat(complete(script, "skep re")).containsExactly("registry");
-        assertThat(complete(script, "skep node re")).containsExactly("rebalance");
+        assertThat(complete(script, "skep re")).containsExactlyInAnyOrder("registry", "restart");
+        assertThat(complete(script, "skep node re")).containsExactlyInAnyOrder("rebalance", "resume");
+        assertThat(complete(script, "skep stop -t 5 db w")).containsExactly("web");
+        assertThat(complete(script, "skep -p blog restart w")).containsExactly("wiki");
+        assertThat(complete(script, "skep service update --image a w")).containsExactly("web");
+        assertThat(complete(script, "skep service update --image w")).doesNotContain("web");
+        assertThat(complete(script, "skep service ps db w")).doesNotContain("web");
+
         assertThat(complete(script, "skep daemon c")).containsExactly("config");
         assertThat(complete(script, "skep --con")).containsExactly("--context");
         assertThat(complete(script, "skep --context home net ro")).containsExactly("rotate-keys");

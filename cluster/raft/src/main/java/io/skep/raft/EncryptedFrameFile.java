@@ -189,9 +189,9 @@ final class EncryptedFrameFile implements Closeable {
                 Reason.DAMAGED,
                 where + " is corrupt at offset " + offset + ": " + reason
                         + ". This manager cannot start, because it may have lost votes or acknowledged entries."
-                        + " If other managers are running: remove this one (docker node demote or docker node rm on"
-                        + " another manager, then docker swarm leave --force here, which deletes the directory) and"
-                        + " join it again as a manager. If it is the only manager: docker swarm init"
+                        + " If other managers are running: remove this one (skep node demote or skep node rm on"
+                        + " another manager, then skep swarm leave --force here, which deletes the directory) and"
+                        + " join it again as a manager. If it is the only manager: skep swarm init"
                         + " --force-new-cluster recovers the readable entries");
     }
 

@@ -84,7 +84,7 @@ final class RaftStorage {
         if (!WriteAheadLog.exists(disk)) {
             throw new RaftStorageException(
                     Reason.UNEXPECTED,
-                    disk.describe("") + " contains no Raft log: create a cluster (docker swarm init), or join one");
+                    disk.describe("") + " contains no Raft log: create a cluster (skep swarm init), or join one");
         }
     }
 

@@ -106,7 +106,7 @@ final class StorageTest {
         disk.put("log-000000000002", bytes);
         assertThatThrownBy(() -> WriteAheadLog.open(disk, keys, SEGMENT_BYTES, false))
                 .hasMessageContaining("log-000000000002 is corrupt at offset ")
-                .hasMessageContaining("docker swarm leave --force")
+                .hasMessageContaining("skep swarm leave --force")
                 .hasMessageContaining("--force-new-cluster");
         WriteAheadLog.Opened kept = WriteAheadLog.open(disk, keys, SEGMENT_BYTES, true);
         int count = kept.loaded().entries().size();

@@ -94,7 +94,7 @@ final class DiskSpaceMonitor {
                 directory.toString(),
                 "the disk that holds " + directory + " is full or nearly full",
                 "free space on this node; if containerd is not running, delete other files first, such as old logs"
-                        + " (journalctl --vacuum-size=50M), because these commands need it\n"
-                        + "docker image prune --all\ndocker builder prune");
+                        + " (journalctl --vacuum-size=50M), because this command needs it\n"
+                        + "skep node prune");
     }
 }

@@ -358,7 +358,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             if (!request.dryRun() && !(phase instanceof Phase.Inactive)) {
                 throw new SwarmException(
                         SwarmException.Kind.UNAVAILABLE,
-                        "this node is already part of a swarm; restore on another host, or first run \"docker swarm"
+                        "this node is already part of a swarm; restore on another host, or first run \"skep swarm"
                                 + " leave --force\", which deletes this node's cluster state");
             }
             Setup setup = firstSetup(request.listenAddress(), request.advertiseAddress(), request.dataPathAddress());

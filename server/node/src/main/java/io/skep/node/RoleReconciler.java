@@ -406,7 +406,7 @@ final class RoleReconciler {
             throw new IOException(
                     "duplicate node identity: the host at " + location.advertisedHost() + " does not start manager "
                             + nodeId() + " because it already runs at " + former
-                            + "; if this host is a copy, run \"docker swarm"
+                            + "; if this host is a copy, run \"skep swarm"
                             + " leave --force\" and join again; if it is a replacement, stop the other host and restart skepd here");
         }
     }

@@ -43,8 +43,8 @@ final class SwarmErrors {
     }
 
     static String removedText() {
-        return "this node was removed from the swarm. Use \"docker swarm leave --force\" to clear its state,"
-                + " and \"docker swarm join\" to join again";
+        return "this node was removed from the swarm. Use \"skep swarm leave --force\" to clear its state,"
+                + " and \"skep swarm join\" to join again";
     }
 
     static SwarmException leaveLocked() {
@@ -70,7 +70,7 @@ final class SwarmErrors {
 
     static String managedByDocker(String nodeId) {
         return "the managers of this swarm run Docker Engine, so Skep can join only as a worker; run"
-                + " `docker node rm --force " + nodeId + "` on a manager, and join with the worker token";
+                + " `skep node rm --force " + nodeId + "` on a manager, and join with the worker token";
     }
 
     /**

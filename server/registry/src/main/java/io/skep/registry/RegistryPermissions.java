@@ -63,9 +63,8 @@ public interface RegistryPermissions {
                 return Optional.empty();
             }
             return Optional.of("a worker may only pull the images of its tasks; to allow it to " + needed + " "
-                    + repository + " and all other repositories, run: docker node update --label-add "
-                    + SkepLabel.REGISTRY.key()
-                    + "=" + needed + " " + DisplayFormat.name(node));
+                    + repository + " and all other repositories, run: skep node label " + DisplayFormat.name(node) + " "
+                    + SkepLabel.REGISTRY.key() + "=" + needed);
         };
     }
 }

@@ -58,7 +58,7 @@ public record JoinToken(String digest, String secret, int version, boolean fips)
     private static void requireParts(String[] parts, int count) throws CredentialException {
         if (parts.length != count) {
             throw new CredentialException("invalid join token: expected " + count + " parts, found " + parts.length
-                    + "; copy the whole line that `docker swarm join-token` prints");
+                    + "; copy the whole line that `skep swarm join-token` prints");
         }
     }
 
@@ -66,7 +66,7 @@ public record JoinToken(String digest, String secret, int version, boolean fips)
             throws CredentialException {
         if (digest.length() != DIGEST_LENGTH || secret.length() != SECRET_LENGTH) {
             throw new CredentialException("invalid join token: truncated or too long;"
-                    + " copy the whole line that `docker swarm join-token` prints");
+                    + " copy the whole line that `skep swarm join-token` prints");
         }
         if (!isNumber(digest, 256) || !isNumber(secret, SECRET_BYTES * 8)) {
             throw new CredentialException("invalid join token: unexpected characters");

@@ -27,7 +27,7 @@ class LabelReferenceTest {
 
                 Set them with the usual Docker commands. This lets a worker pull every image of the cluster registry:
 
-                    docker node update --label-add io.skep.registry=pull pi-4
+                    skep node label pi-4 io.skep.registry=pull
 
                 `LabelReferenceTest` generates this page from the label table.
 

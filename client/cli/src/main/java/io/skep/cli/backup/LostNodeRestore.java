@@ -99,7 +99,7 @@ final class LostNodeRestore {
                 return Optional.of(nodes);
             }
             if (!awaited.equals(announced)) {
-                say("Waiting for " + String.join(", ", awaited) + " to join; see: docker swarm join-token worker");
+                say("Waiting for " + String.join(", ", awaited) + " to join; see: skep swarm join-token worker");
                 announced.clear();
                 announced.addAll(awaited);
             }
@@ -235,7 +235,7 @@ final class LostNodeRestore {
         }
         say("Each pinned volume is on a ready node.");
         if (!replacedIds.isEmpty()) {
-            say("Remove the replaced nodes with: docker node rm " + String.join(" ", new TreeSet<>(replacedIds)));
+            say("Remove the replaced nodes with: skep node rm " + String.join(" ", new TreeSet<>(replacedIds)));
         }
     }
 

@@ -76,13 +76,13 @@ public final class RestoreCommand implements Callable<Integer> {
                     + " notifications, automatic deployments, certificate orders, scheduled jobs and backups")
     private boolean rehearsal;
 
-    @Option(names = "--advertise-addr", paramLabel = "ADDRESS", description = "As for docker swarm init")
+    @Option(names = "--advertise-addr", paramLabel = "ADDRESS", description = "As for skep swarm init")
     private String advertiseAddress = "";
 
-    @Option(names = "--listen-addr", paramLabel = "ADDRESS", description = "As for docker swarm init")
+    @Option(names = "--listen-addr", paramLabel = "ADDRESS", description = "As for skep swarm init")
     private String listenAddress = "";
 
-    @Option(names = "--data-path-addr", paramLabel = "ADDRESS", description = "As for docker swarm init")
+    @Option(names = "--data-path-addr", paramLabel = "ADDRESS", description = "As for skep swarm init")
     private String dataPathAddress = "";
 
     @Option(
@@ -176,7 +176,7 @@ public final class RestoreCommand implements Callable<Integer> {
             throw new IOException(
                     rehearsal
                             ? "this node manages the real cluster; rehearse on a host that is in no swarm"
-                            : "this node runs a rehearsal; add --rehearsal to continue it, or end it with \"docker swarm"
+                            : "this node runs a rehearsal; add --rehearsal to continue it, or end it with \"skep swarm"
                                     + " leave --force\"");
         }
     }

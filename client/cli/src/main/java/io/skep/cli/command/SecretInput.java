@@ -1,5 +1,6 @@
 package io.skep.cli.command;
 
+import io.skep.certs.CredentialException;
 import io.skep.certs.TextDecoder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,9 +13,26 @@ import org.jspecify.annotations.Nullable;
 public final class SecretInput {
     public static final String PASSPHRASE_VARIABLE = "SKEP_BACKUP_PASSPHRASE";
 
+    private static final int INPUT_BYTES_MAX = 64 << 10;
+
     private static final int FILE_BYTES_MAX = 64 << 10;
 
     private SecretInput() {}
+
+    /** Prompts for a secret on a terminal, and otherwise reads a line of standard input. */
+    public static String ask(CommandContext terminal, String question) throws IOException {
+        if (!CommandContext.hasTerminal()) {
+            return TextDecoder.decode(System.in.readNBytes(INPUT_BYTES_MAX))
+                    .lines()
+                    .findFirst()
+                    .orElse("");
+        }
+        try {
+            return new String(terminal.secrets().prompt(question));
+        } catch (CredentialException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
 
     /** Reads a small text file in any common encoding, with line feeds as line ends. */
     public static String read(Path file) throws IOException {

@@ -9,10 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code skep config}: rotates the configs of services. */
+/** {@code skep config}: manages the configs of services. */
 @Command(
         name = "config",
-        description = "Rotate configs. To create, list and remove them, use the docker CLI.",
+        description = "Create, list, rotate and remove configs.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep config rotate nginx_conf nginx.conf",
         mixinStandardHelpOptions = true)

@@ -359,7 +359,7 @@ public final class Doctor {
 
     DoctorFinding disk(long freeBytes) {
         String message = ByteSizes.format(freeBytes) + " free for " + configuration.dataRoot();
-        String fix = "remove unused data with docker system prune, or move data-root to a larger disk";
+        String fix = "remove unused data with skep node prune, or move data-root to a larger disk";
         if (freeBytes < DISK_REQUIRED_BYTES) {
             return DoctorFinding.fail("disk", "only " + message, fix);
         }

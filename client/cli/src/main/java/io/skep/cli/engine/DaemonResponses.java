@@ -17,7 +17,7 @@ public final class DaemonResponses implements ApiClient.Decoder {
     @Override
     public JsonView json(byte[] body) throws IOException {
         try {
-            return JsonView.read(body);
+            return body.length == 0 ? JsonView.EMPTY : JsonView.read(body);
         } catch (IOException e) {
             throw new IOException(invalidJson(200), e);
         }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 /** {@code skep job logs}: prints the logs of one run, task by task. */
 @Command(
         name = "logs",
-        description = {"Print the logs of one run of a job.", "To follow all runs, use docker service logs -f."},
+        description = {"Print the logs of one run of a job.", "To follow all runs, use skep logs -f."},
         footer = "skep job logs report --run 3",
         mixinStandardHelpOptions = true)
 final class JobLogsCommand implements Callable<Integer> {

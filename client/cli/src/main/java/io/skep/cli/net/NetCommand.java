@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 /** {@code skep net}: checks a node's networking and rotates network keys. */
 @Command(
         name = "net",
-        description = "Check a node's networking and rotate network encryption keys.",
+        description = "Check a node's networking, create networks and rotate their encryption keys.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep net check --wait 30",
         mixinStandardHelpOptions = true)
@@ -35,6 +35,8 @@ public final class NetCommand implements Runnable {
     public static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new NetCommand())
                 .addSubcommand(new Check(terminal))
+                .addSubcommand(new NetworkSubcommands.Create(terminal))
+                .addSubcommand(new NetworkSubcommands.Remove(terminal))
                 .addSubcommand(new RotateKeys());
     }
 

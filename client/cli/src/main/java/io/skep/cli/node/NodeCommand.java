@@ -6,11 +6,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code skep node}: the node operations that the docker CLI lacks. */
+/** {@code skep node}: the commands on nodes. */
 @Command(
         name = "node",
-        description =
-                "Rebalance tasks, preview drains and losses, and set how the cluster reacts to nodes that come and go.",
+        description = "List, pause, drain, label and remove nodes, and rebalance their tasks.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep node rebalance --dry-run",
         mixinStandardHelpOptions = true)
@@ -22,6 +21,15 @@ public final class NodeCommand implements Runnable {
 
     public static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new NodeCommand())
+                .addSubcommand(new NodeSubcommands.ListNodes(terminal))
+                .addSubcommand(new NodeSubcommands.Pause(terminal))
+                .addSubcommand(new NodeSubcommands.Resume(terminal))
+                .addSubcommand(new NodeSubcommands.Drain(terminal))
+                .addSubcommand(new NodeSubcommands.Label(terminal))
+                .addSubcommand(new NodeSubcommands.Promote(terminal))
+                .addSubcommand(new NodeSubcommands.Demote(terminal))
+                .addSubcommand(new NodeSubcommands.Remove(terminal))
+                .addSubcommand(new NodeSubcommands.Prune(terminal))
                 .addSubcommand(new NodePolicyCommand(terminal))
                 .addSubcommand(new NodePreviewDrainCommand(terminal))
                 .addSubcommand(new NodePreviewLossCommand(terminal))

@@ -41,7 +41,7 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (node.isEmpty() || node.contains("/")) {
-            throw new IOException("invalid node name \"" + node + "\"; see \"docker node ls\"");
+            throw new IOException("invalid node name \"" + node + "\"; see \"skep node ls\"");
         }
         JsonView preview = daemon.api().get("/skep/nodes/" + ApiRequest.encode(node) + "/drain");
         if (format.isJson()) {

@@ -41,6 +41,7 @@ public final class RegistryCommand implements Runnable {
 
     public static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new RegistryCommand())
+                .addSubcommand(new RegistryLoginCommand(terminal))
                 .addSubcommand(new Up(terminal))
                 .addSubcommand(new Down(terminal))
                 .addSubcommand(new ListImages(terminal))
@@ -95,6 +96,7 @@ public final class RegistryCommand implements Runnable {
             daemon.awaitApplied("registry");
             String name = "localhost:" + port + "/app:1";
             terminal.out().println("The registry is enabled. To use it, run on any manager:");
+            terminal.out().println("With the docker CLI:");
             terminal.out().println("  docker build -t " + name + " . && docker push " + name);
             terminal.out().println("  docker service create " + name);
             for (String upstream : upstreams) {

@@ -46,7 +46,7 @@ final class RotateCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "Name, as the docker CLI lists it")
+    @Parameters(index = "0", paramLabel = "NAME", description = "Name, as ls shows it")
     private String name = "";
 
     @Parameters(index = "1", paramLabel = "FILE", description = "File with the new content, or - for standard input")
@@ -77,8 +77,8 @@ final class RotateCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         format.requireDryRunForJson(dryRun);
         String path = SecretCommand.path(kind, name);
-        Map<String, Object> request =
-                new HashMap<>(Map.of("Data", Base64.getEncoder().encodeToString(read()), "DryRun", dryRun));
+        Map<String, Object> request = new HashMap<>(
+                Map.of("Data", Base64.getEncoder().encodeToString(read(file, standardInput)), "DryRun", dryRun));
         if (timeout != null) {
             request.put("Timeout", TimeUnit.NANOSECONDS.convert(timeout));
         }
@@ -111,7 +111,7 @@ final class RotateCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private byte[] read() throws IOException {
+    static byte[] read(String file, InputStream standardInput) throws IOException {
         if (file.equals("-")) {
             return standardInput.readNBytes(READ_BYTES_MAX);
         }

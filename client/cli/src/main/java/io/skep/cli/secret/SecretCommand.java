@@ -8,10 +8,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code skep secret}: rotates secrets. */
+/** {@code skep secret}: manages secrets. */
 @Command(
         name = "secret",
-        description = "Rotate secrets. To create, list and remove them, use the docker CLI.",
+        description = "Create, list, rotate and remove secrets.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep secret rotate db_password password.txt",
         mixinStandardHelpOptions = true)
@@ -44,13 +44,14 @@ public final class SecretCommand implements Runnable {
                 .usageMessage()
                 .description("List the versions of a " + kind + " and the services that use them.")
                 .footer("skep " + kind + " versions shop_settings");
+        SecretSubcommands.addTo(parent, terminal, kind);
         return parent.addSubcommand(rotate).addSubcommand(versions);
     }
 
     /** Returns the API path of a secret or config. */
     static String path(String kind, String name) throws IOException {
         if (name.isEmpty() || name.contains("/")) {
-            throw new IOException("invalid " + kind + " name \"" + name + "\"; see \"docker " + kind + " ls\"");
+            throw new IOException("invalid " + kind + " name \"" + name + "\"; see \"skep " + kind + " ls\"");
         }
         return "/skep/" + kind + "s/" + ApiRequest.encode(name);
     }

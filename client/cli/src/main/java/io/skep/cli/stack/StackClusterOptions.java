@@ -49,7 +49,7 @@ final class StackClusterOptions {
     @Option(names = "--prune", description = "Remove the stack's services that the files no longer have")
     private boolean prune;
 
-    @Option(names = "--with-registry-auth", description = "Send the credentials from docker login to the nodes")
+    @Option(names = "--with-registry-auth", description = "Send the credentials from skep registry login to the nodes")
     private boolean withRegistryAuth;
 
     @Option(

@@ -119,7 +119,7 @@ final class StackFollowCommand implements Callable<Integer> {
     @Option(
             names = "--registry-login",
             paramLabel = "REGISTRY",
-            description = "Registry whose credentials from docker login the cluster stores, such as ghcr.io")
+            description = "Registry whose credentials from skep registry login the cluster stores, such as ghcr.io")
     private List<String> registries = new ArrayList<>();
 
     @Option(
@@ -197,7 +197,8 @@ final class StackFollowCommand implements Callable<Integer> {
             }
             String header = stored.headerFor(image);
             if (header.isEmpty()) {
-                throw new IOException("found no login for " + registry + "; run docker login " + registry);
+                throw new IOException("found no login for " + registry + "; run skep registry login " + registry
+                        + " --username NAME");
             }
             logins.put(UpdatedImages.registry(image), header);
         }

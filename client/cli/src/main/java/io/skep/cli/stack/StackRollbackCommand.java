@@ -43,7 +43,7 @@ final class StackRollbackCommand implements Callable<Integer> {
             description = "Exit once the changes are submitted")
     private boolean detach;
 
-    @Option(names = "--with-registry-auth", description = "Send the credentials from docker login to the nodes")
+    @Option(names = "--with-registry-auth", description = "Send the credentials from skep registry login to the nodes")
     private boolean withRegistryAuth;
 
     @Option(

@@ -135,6 +135,8 @@ public final class StatusCommand implements Callable<Integer> {
             return;
         }
         out.println("Nodes      " + text(nodes, "Ready") + "/" + text(nodes, "Total") + " ready");
-        out.println("Services   " + text(services, "Healthy") + "/" + text(services, "Total") + " healthy");
+        long stopped = services.number("Stopped");
+        out.println("Services   " + (services.number("Healthy") - stopped) + "/" + (services.number("Total") - stopped)
+                + " healthy" + (stopped == 0 ? "" : ", " + stopped + " stopped"));
     }
 }

@@ -27,7 +27,7 @@ final class StoredLogins implements RegistryLogins {
                 login = JsonView.read(Base64.getUrlDecoder().decode(entry.getValue()));
             } catch (IOException | IllegalArgumentException e) {
                 throw new IOException(
-                        "invalid login for " + host + "; run docker login and skep stack follow again", e);
+                        "invalid login for " + host + "; run skep registry login and skep stack follow again", e);
             }
             boolean token = !login.text("identitytoken").isEmpty();
             String secret = login.text(token ? "identitytoken" : "password");

@@ -82,7 +82,7 @@ final class DataPlanner {
             if (data.external()) {
                 diagnostics.error(
                         data.origin(),
-                        "the external " + kind + " " + data.name() + " does not exist; create it with: docker " + kind
+                        "the external " + kind + " " + data.name() + " does not exist; create it with: skep " + kind
                                 + " create " + data.name() + " FILE");
             }
             return new DataStep(data, "", false, false, false, new StackChange(kind, data.name(), Action.CREATE));

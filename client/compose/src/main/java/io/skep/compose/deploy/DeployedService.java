@@ -87,6 +87,9 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
 
     /** Returns the state to display for a service without tasks. */
     String idleState() {
+        if (service.flag("Stopped")) {
+            return "stopped";
+        }
         boolean suspended =
                 mode(spec()).equals("ReplicatedJob") && spec().number("Mode", "ReplicatedJob", "TotalCompletions") == 0;
         return !isScheduled() ? "no tasks" : suspended ? "suspended" : "scheduled";

@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.skep.certs.PrivateFiles;
 import io.skep.certs.TextDecoder;
 import io.skep.common.JsonView;
 import io.skep.common.ReferenceGrammar;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The credentials that {@code docker login} stored, in its configuration file or with a credential helper. */
 public final class DockerLogins implements RegistryLogins {
@@ -34,10 +36,8 @@ public final class DockerLogins implements RegistryLogins {
 
     @Override
     public String headerFor(String image) throws IOException {
-        String server = ReferenceGrammar.split(image)
-                .domain()
-                .filter(domain -> !Set.of("docker.io", "index.docker.io").contains(domain))
-                .orElse(HUB);
+        String server =
+                ReferenceGrammar.split(image).domain().map(DockerLogins::server).orElse(HUB);
         String header = headers.get(server);
         if (header == null) {
             Map<String, String> login = login(server);
@@ -51,6 +51,33 @@ public final class DockerLogins implements RegistryLogins {
             headers.put(server, header);
         }
         return header;
+    }
+
+    /** Returns the key of a registry's login. */
+    public static String server(String registry) {
+        return Set.of("docker.io", "index.docker.io").contains(host(registry)) ? HUB : host(registry);
+    }
+
+    /** Adds a login to the file, and returns its path. */
+    public Path store(String server, String user, String password) throws IOException {
+        JsonView config = Files.exists(file)
+                ? JsonView.read(TextDecoder.decode(Files.readAllBytes(file)).getBytes(UTF_8))
+                : JsonView.EMPTY;
+        if (!config.texts("credHelpers")
+                .getOrDefault(server, config.text("credsStore"))
+                .isEmpty()) {
+            throw new IOException(file + " names a credential helper; log in with the docker CLI, which uses it");
+        }
+        Map<String, @Nullable Object> logins = config.fields("auths");
+        logins.keySet().removeIf(address -> host(address).equals(host(server)));
+        logins.put(server, Map.of("auth", Base64.getEncoder().encodeToString((user + ":" + password).getBytes(UTF_8))));
+        Files.createDirectories(file.resolveSibling(""));
+        PrivateFiles.write(
+                file,
+                JsonText.compact(SpecEdits.with(config.fields(), logins, "auths"))
+                        .getBytes(UTF_8),
+                PrivateFiles.Readers.OWNER);
+        return file;
     }
 
     private Map<String, String> login(String server) throws IOException {
@@ -83,7 +110,7 @@ public final class DockerLogins implements RegistryLogins {
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
                     "failed to read the login for " + host(server) + " with " + file + ": " + e.getMessage()
-                            + "; run docker login again",
+                            + "; run skep registry login again",
                     e);
         }
     }

@@ -24,8 +24,7 @@ final class NetworkPlanner {
                 if (!exists) {
                     diagnostics.error(
                             network.origin(),
-                            "the cluster has no network " + name
-                                    + "; create it with: docker network create --driver overlay --attachable " + name);
+                            "the cluster has no network " + name + "; create it with: skep net create " + name);
                 }
                 continue;
             }

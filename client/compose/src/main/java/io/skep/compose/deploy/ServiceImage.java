@@ -3,6 +3,7 @@ package io.skep.compose.deploy;
 import io.skep.common.JsonView;
 import io.skep.common.ReferenceGrammar;
 import io.skep.compose.spec.ImagePlatforms;
+import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.List;
@@ -19,7 +20,7 @@ public record ServiceImage(String reference, List<Map<String, String>> platforms
     }
 
     /** Resolves the digest and platforms in the image's registry, through the manager. */
-    static ServiceImage resolve(StackApi api, String image, String registryAuth) throws IOException {
+    public static ServiceImage resolve(ApiClient api, String image, String registryAuth) throws IOException {
         JsonView found =
                 api.send(ApiRequest.get("/distribution/" + image + "/json").withRegistryAuth(registryAuth));
         return new ServiceImage(

@@ -275,8 +275,7 @@ final class SocketPlanner {
             return balanced ? "it gets requests on every node; give it one replica instead of the mode global" : "";
         } else if (!nodes.isEmpty() && !readerNodes.isEmpty()) {
             return Collections.disjoint(nodes, readerNodes)
-                    ? "this service runs on another; move its volumes there, and run: docker service update --force "
-                            + spec.text("Name")
+                    ? "this service runs on another; move its volumes there, and run: skep restart " + spec.text("Name")
                     : "";
         }
         boolean placed = !readerNodes.isEmpty() || !constraints(reader).isEmpty();

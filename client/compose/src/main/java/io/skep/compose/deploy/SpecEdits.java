@@ -11,13 +11,14 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Returns changed copies of service specs. */
-final class SpecEdits {
+public final class SpecEdits {
     static final String TASK = "TaskTemplate";
     static final String CONTAINER = "ContainerSpec";
 
     private SpecEdits() {}
 
-    static Map<String, Object> with(Map<String, ?> object, Object value, String... path) {
+    /** Returns a copy of an object with a value at a path of field names. */
+    public static Map<String, Object> with(Map<String, ?> object, Object value, String... path) {
         Map<String, Object> copy = new LinkedHashMap<>(object);
         Map<String, ?> inner = new JsonView(object).fields(path[0]);
         copy.put(path[0], path.length == 1 ? value : with(inner, value, Arrays.copyOfRange(path, 1, path.length)));

@@ -72,7 +72,8 @@ public final class StackListing {
     /** Counts the replicas that have exited with 0 and are not restarted, which Docker's API still lists as desired. */
     private long completed(String stack) throws IOException {
         return DeployedService.list(api, stack).values().stream()
-                .filter(service -> DeployedService.mode(service.spec()).equals("Replicated"))
+                .filter(service -> DeployedService.mode(service.spec()).equals("Replicated")
+                        && !service.service().flag("Stopped"))
                 .mapToLong(service -> Math.min(
                         service.spec().number("Mode", "Replicated", "Replicas"),
                         service.newestTasks().stream()
@@ -132,6 +133,11 @@ public final class StackListing {
     }
 
     private static List<JsonView> shown(DeployedService service, boolean all) {
+        if (service.service().flag("Stopped") && !all) {
+            return service.tasks().stream()
+                    .filter(task -> DeployedService.state(task).equals("running"))
+                    .toList();
+        }
         var newest = service.newestTasks().stream().map(task -> task.text("ID")).collect(Collectors.toSet());
         return service.tasks().stream()
                 .filter(task -> all || !DeployedService.hasEnded(task) || newest.contains(task.text("ID")))
@@ -142,7 +148,7 @@ public final class StackListing {
     }
 
     /** Returns the published ports in Docker's format, including ports bound to an address. */
-    static List<String> ports(JsonView service) {
+    public static List<String> ports(JsonView service) {
         List<String> ports = new ArrayList<>();
         for (JsonView port : service.list("Endpoint", "Ports")) {
             long published = port.number("PublishedPort");

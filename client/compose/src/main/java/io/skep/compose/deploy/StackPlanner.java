@@ -213,7 +213,7 @@ public final class StackPlanner {
             diagnostics.error(
                     service.origin(),
                     "a service cannot change its mode from " + DeployedService.mode(current) + " to "
-                            + DeployedService.mode(wanted) + "; remove it first: docker service rm " + service.name());
+                            + DeployedService.mode(wanted) + "; remove it first: skep service rm " + service.name());
         }
         String named = service.image().isEmpty() ? image.reference().split("@", 2)[0] : service.image();
         Map<String, Object> spec = SpecEdits.with(files.withDigests(service.spec()), named, "Labels", StackModel.IMAGE);

@@ -123,7 +123,7 @@ public final class StackRollback {
                     api.list("services", stack).isEmpty()
                             ? "stack " + stack + " not found; see skep stack ls"
                             : "stack " + stack + " has no previous deploy: skep stack deploy has not updated it yet;"
-                                    + " for one service, use docker service rollback");
+                                    + " for one service, use skep service rollback");
         }
         RecordedRollback rollback = new RecordedRollback(api, stack, logins, progress);
         boolean changed = rollback.undo(record);

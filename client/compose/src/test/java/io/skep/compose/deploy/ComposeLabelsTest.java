@@ -132,7 +132,7 @@ class ComposeLabelsTest {
 
         var _ = plan(PROXY + ", " + WEB);
 
-        assertThat(warnings()).hasSize(count).allMatch(text -> text.endsWith("docker service update --force app_web"));
+        assertThat(warnings()).hasSize(count).allMatch(text -> text.endsWith("skep restart app_web"));
     }
 
     private static String task(String service, String state, String node, int second) {

@@ -172,13 +172,12 @@ class StackPlannerTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             ports: ["80:80"] | `` | the cluster rejects service app_web: port in use
             deploy: {mode: global} | `` \
-                | a service cannot change its mode from Replicated to Global; remove it first: docker service rm \
+                | a service cannot change its mode from Replicated to Global; remove it first: skep service rm \
             app_web
             networks: [a] | networks: {a: {external: true}} \
-                | the cluster has no network a; create it with: docker network create --driver overlay \
-            --attachable a
+                | the cluster has no network a; create it with: skep net create a
             secrets: [a] | secrets: {a: {external: true}} \
-                | the external secret a does not exist; create it with: docker secret create a FILE
+                | the external secret a does not exist; create it with: skep secret create a FILE
             secrets: [a] | secrets: {a: {name: foreign, file: key}} \
                 | secret foreign exists outside this stack, with other content; choose another name, or set \
             external: true

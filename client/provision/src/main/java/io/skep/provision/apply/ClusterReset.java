@@ -45,7 +45,7 @@ public final class ClusterReset {
         boolean provisioned = !facts.daemon().managed().fields().isEmpty() || observed.node(facts) != null;
         if (facts.isMember() && (!provisioned || (!host.runsSkep() && swarm != null && swarm.manager()))) {
             throw new IOException(
-                    "it is in a swarm that skep cluster did not set up; run docker swarm leave there first");
+                    "it is in a swarm that skep cluster did not set up; run skep swarm leave there (with Docker Engine: docker swarm leave) first");
         }
         if (facts.isMember() && swarm == null && !host.runsSkep()) {
             throw new IOException("Docker is not running, so it cannot leave the swarm; start it");

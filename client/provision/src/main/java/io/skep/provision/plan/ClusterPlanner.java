@@ -106,7 +106,9 @@ public final class ClusterPlanner {
                 && (isForeign(facts, cluster)
                         || (facts.swarm().manager()
                                 && !facts.swarm().clusterId().equals(cluster.id())))) {
-            problems.add(name + ": it is in another swarm; run docker swarm leave there, or remove it from the file");
+            problems.add(
+                    name
+                            + ": it is in another swarm; run skep swarm leave there (with Docker Engine: docker swarm leave), or remove it from the file");
         }
         String ca = facts.daemon().tls().clientCa();
         if (cluster == null
@@ -121,7 +123,7 @@ public final class ClusterPlanner {
             if (ca.isBlank()) {
                 problems.add(
                         name
-                                + ": it is in a swarm whose managers are not in the file; add them, or run docker swarm leave there");
+                                + ": it is in a swarm whose managers are not in the file; add them, or run skep swarm leave there (with Docker Engine: docker swarm leave)");
             } else if (!problems.contains(LostManagers.PROBLEM)) {
                 problems.add(LostManagers.PROBLEM);
             }

@@ -56,7 +56,10 @@ final class HostChecks {
                 "list each host once; on a cloned disk run: rm /etc/machine-id && systemd-machine-id-setup",
                 "list each host once; give a cloned virtual machine a new BIOS UUID in its hypervisor");
         checks.checkUnique("address", HostPlan::address, "set \"advertise\" to the address that the other nodes reach");
-        checks.checkUnique("node ID", host -> host.facts().nodeId(), "on the clone run: docker swarm leave --force");
+        checks.checkUnique(
+                "node ID",
+                host -> host.facts().nodeId(),
+                "on the clone run: skep swarm leave --force (with Docker Engine: docker swarm leave)");
         return checks.problems;
     }
 
@@ -87,7 +90,7 @@ final class HostChecks {
                             + "; install them (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi)");
         }
         if (host.facts().swarm() != null && host.facts().swarm().state().equals("locked")) {
-            add(host, "the manager is locked; run docker swarm unlock there");
+            add(host, "the manager is locked; run skep swarm unlock there");
         }
     }
 

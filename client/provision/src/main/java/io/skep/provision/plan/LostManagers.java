@@ -35,7 +35,7 @@ public final class LostManagers {
                             || (facts.swarm() != null && facts.swarm().manager()))) {
                 problems.add(
                         host.host().name() + ": it is still in a cluster, whose state may be newer than any backup;"
-                                + " see \"Quorum loss\" in the manual, or discard that state there with docker swarm leave --force");
+                                + " see \"Quorum loss\" in the manual, or discard that state there with skep swarm leave --force");
             }
         }
         return problems;

@@ -50,7 +50,7 @@ final class HostChecksTest {
             ``             | clock: -31                               | its clock is 31 s behind this computer's (limit: 30 s); synchronize it: timedatectl set-ntp true
             ``             | addresses: [docker0 172.17.0.1/16]       | it has no network address; set "advertise"
             ``             | missingModules: [vxlan, veth]            | kernel 6.1.0 lacks the modules vxlan, veth; install them (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi)
-            role: manager  | node: follower, state: locked            | the manager is locked; run docker swarm unlock there
+            role: manager  | node: follower, state: locked            | the manager is locked; run skep swarm unlock there
             ``             | windows: true, build: 27.0.1             | Skep does not run on Windows; set "engine: docker"
             ``             | windows: true                            | a Windows host needs Docker Engine as the service "docker", which Docker Desktop does not provide; install Docker Engine, and list the host as a worker with "engine: docker"
             engine: docker | windows: true                            | a Windows host needs Docker Engine as the service "docker", which Docker Desktop does not provide; install Docker Engine, and list the host as a worker with "engine: docker"
@@ -83,8 +83,8 @@ final class HostChecksTest {
             ``             | hostname: OAK                            | it has the same host name as oak (oak); rename one: hostnamectl set-hostname NAME
             ``             | machineId: id-oak                        | it has the same machine ID as oak (id-oak); list each host once; on a cloned disk run: rm /etc/machine-id && systemd-machine-id-setup
             ``             | addresses: [eth0 192.168.1.11/24]        | it has the same address as oak (192.168.1.11); set "advertise" to the address that the other nodes reach
-            ``             | node: worker, nodeId: oak                | it has the same node ID as oak (oak); on the clone run: docker swarm leave --force
-            ``             | node: removed, swarmCa: other            | it is in another swarm; run docker swarm leave there, or remove it from the file
+            ``             | node: worker, nodeId: oak                | it has the same node ID as oak (oak); on the clone run: skep swarm leave --force (with Docker Engine: docker swarm leave)
+            ``             | node: removed, swarmCa: other            | it is in another swarm; run skep swarm leave there (with Docker Engine: docker swarm leave), or remove it from the file
             ``             | clientCa: other                          | its API trusts a CA that is not on this computer; name that CA's directory with --certs, or lock out its clients with --replace-ca
             """)
     void rejects(String entry, String facts, String problem) throws IOException {

@@ -121,7 +121,7 @@ public final class CertificateRenewer {
         }
         return "the certificate of this node expired on " + end
                 + ". Skep managers renew it as soon as one is reachable."
-                + " Docker managers do not: run \"docker swarm leave\", then \"docker swarm join\" to rejoin";
+                + " Docker managers do not: run \"skep swarm leave\", then \"skep swarm join\" to rejoin";
     }
 
     /** Renews until the thread is interrupted. */

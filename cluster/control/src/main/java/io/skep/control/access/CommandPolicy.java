@@ -81,6 +81,7 @@ public final class CommandPolicy {
             case UPDATE_SERVICE -> update(command.getUpdateService());
             case REMOVE_SERVICE ->
                 checkExisting(Kind.SERVICE, command.getRemoveService().getServiceId(), this::annotations);
+            case CHANGE_SERVICE_STATE -> run(command.getChangeServiceState().getServiceId());
             case RUN_JOB -> run(command.getRunJob().getServiceId());
             case CREATE_SECRET -> create(command.getCreateSecret().getSpec());
             case UPDATE_SECRET ->
@@ -229,7 +230,7 @@ public final class CommandPolicy {
                 : deniedSpec("service", spec.getAnnotations(), limits.denial(spec, service));
     }
 
-    /** An operator may run the jobs that it could deploy. */
+    /** An operator may run, stop and start the services that it could deploy. */
     private @Nullable Denial run(String serviceId) {
         Denial outside = checkExisting(Kind.SERVICE, serviceId, this::annotations);
         Service job = state.services().get(serviceId);

@@ -117,6 +117,6 @@ final class CertificateCommands {
         return new CommandException(
                 Code.FAILED_PRECONDITION,
                 "a Docker Engine cannot be a manager of this swarm: only Skep nodes can;"
-                        + " join it with the worker token (docker swarm join-token worker)");
+                        + " join it with the worker token (skep swarm join-token worker)");
     }
 }

@@ -153,7 +153,7 @@ final class ClusterCommands {
             throw new CommandException(
                     Code.UNIMPLEMENTED,
                     "external certificate authorities are not supported: the managers sign node certificates; to use"
-                            + " your own root CA, run \"docker swarm ca --rotate --ca-cert FILE --ca-key FILE\"");
+                            + " your own root CA, run \"skep swarm ca --rotate --ca-cert FILE --ca-key FILE\"");
         }
     }
 

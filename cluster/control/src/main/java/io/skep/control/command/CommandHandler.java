@@ -89,6 +89,7 @@ public final class CommandHandler {
                 ImageWatches.tracking(
                         transaction, command, () -> services.update(transaction, now, command.getUpdateService()));
             case REMOVE_SERVICE -> services.remove(transaction, command.getRemoveService());
+            case CHANGE_SERVICE_STATE -> ServiceStateCommands.change(transaction, now, command.getChangeServiceState());
             case RUN_JOB -> JobCommands.run(transaction, now, command.getRunJob());
             case UPDATE_NODE -> nodes.update(transaction, command.getUpdateNode());
             case REMOVE_NODE -> nodes.remove(transaction, now, command.getRemoveNode());

@@ -156,6 +156,8 @@ public final class FeatureGate {
                 of(state.cluster(), command.getUpdateCluster().getSpec().getCaConfig());
             case UPDATE_BACKUPS -> of(command.getUpdateBackups());
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
+            case CHANGE_SERVICE_STATE ->
+                new Feature("stopping, starting or restarting a service", FeatureLevel.OBSERVED_APPS);
             case RUN_JOB -> new Feature("skep job run", FeatureLevel.VOLUMES);
             case ROTATE_DATA ->
                 RotationCommands.changesVersion(state, command.getRotateData()) ? of(command.getRotateData()) : null;

@@ -29,10 +29,14 @@ final class JobCommands {
                     Code.INVALID_ARGUMENT,
                     "service " + name + " is not a job; only services of mode replicated-job or global-job can be run");
         }
+        if (job.getStopped()) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION, "job " + name + " is stopped; start it with \"skep start " + name + "\"");
+        }
         if (JobSchedule.isSuspended(job)) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
-                    "job " + name + " is suspended, because it has 0 replicas; resume it with \"docker service scale "
+                    "job " + name + " is suspended, because it has 0 replicas; resume it with \"skep service scale "
                             + name + "=1\"");
         }
         List<JobRun> runs = JobRuns.of(transaction.state(), job);

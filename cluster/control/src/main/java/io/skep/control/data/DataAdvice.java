@@ -92,7 +92,7 @@ public final class DataAdvice {
             String copy = quote("/var/tmp/" + from.source() + ".copy");
             return stopAnd(export(copy) + " && skep volume import " + quote(to.source()) + " " + copy + onNode());
         }
-        return byHand + ", where docker volume inspect shows a volume's directory";
+        return byHand + ", where skep volume export and import reach a volume's files";
     }
 
     private String removeOldStack() {
@@ -113,7 +113,7 @@ public final class DataAdvice {
     private String stopAnd(String command) {
         String earlier = change.earlier().getService();
         boolean both = !earlier.equals(change.service()) && DataRecords.isActive(change.earlier());
-        return "deploy again after running: docker service scale " + quote(change.service() + "=0")
+        return "deploy again after running: skep service scale " + quote(change.service() + "=0")
                 + (both ? " " + quote(earlier + "=0") : "") + "; " + command;
     }
 }

@@ -192,8 +192,7 @@ public final class DataPlacement {
         } else if (node.getStatus().getState() != NodeStatus.State.READY) {
             first = new Choice("wait for the node", "");
         } else if (unavailability != null) {
-            first = new Choice(
-                    "activate the node", "docker node update --availability active " + ShellWords.quote(name));
+            first = new Choice("activate the node", "skep node resume " + ShellWords.quote(name));
         } else {
             first = new Choice("free CPU or memory there, and check the task's ports and other mounts", "");
         }

@@ -83,7 +83,11 @@ public final class DependencyCheck {
                                 && EarlierStart.exists(state, dependent, SkepLabel.DEPENDS_ON.key())))) {
             return awaitsInherited(service) ? new Obstacle(dependency, true) : null;
         }
-        boolean met = service != null && isUp(service, dependency.condition());
+        // Waiting for a stopped service would keep its dependents down after a reboot or a safe update.
+        boolean met = service != null
+                && (isUp(service, dependency.condition())
+                        || (service.getStopped()
+                                && dependency.condition() != Condition.SERVICE_COMPLETED_SUCCESSFULLY));
         boolean awaited = dependency.required() || (service != null && hasLiveTask(service));
         return !met && awaited ? new Obstacle(dependency, false) : null;
     }

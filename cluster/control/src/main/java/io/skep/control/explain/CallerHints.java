@@ -14,9 +14,9 @@ import java.util.regex.Pattern;
 /** Replaces the hints whose command a caller may not run. A command that is not listed here needs the admin role. */
 public final class CallerHints {
     private static final Pattern READS = Pattern.compile(
-            "(docker service (logs|ps|inspect)|skep (why|status|proxy status|job logs|stack following|volume (ls|inspect)))( .*)?");
+            "(skep (logs|service (ls|ps)|node ls|why|status|proxy status|job logs|stack following|volume (ls|inspect)))( .*)?");
     private static final Pattern CHANGES_SERVICE =
-            Pattern.compile("(docker service (update|rollback)|skep job run) .*");
+            Pattern.compile("skep (service (update|rollback)|restart|start|stop|job run) .*");
     private static final Pattern ROLLS_BACK = Pattern.compile("skep stack rollback (\\S+)( .*)?");
 
     private CallerHints() {}

@@ -65,7 +65,7 @@ public final class CertificateFindings {
                             new Hint("get certificates from Let's Encrypt", "skep proxy acme set"),
                             new Hint(
                                     "or supply your own chain and key",
-                                    "docker secret create --label " + SkepLabel.PROXY_CERTIFICATE.key() + "=" + host
+                                    "skep secret create --label " + SkepLabel.PROXY_CERTIFICATE.key() + "=" + host
                                             + " SECRET FILE")));
         }
         if (attempt.hasFailure()) {

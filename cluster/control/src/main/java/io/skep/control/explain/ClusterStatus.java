@@ -129,7 +129,7 @@ public final class ClusterStatus {
                                 ""),
                         new Hint(
                                 "only if half or more of them are lost for good, run this on one survivor",
-                                "docker swarm init --force-new-cluster"))));
+                                "skep swarm init --force-new-cluster"))));
     }
 
     private String nameOf(Member member) {
@@ -186,7 +186,7 @@ public final class ClusterStatus {
             String quoted = ShellWords.quote(name);
             hints.add(new Hint(
                     "if it is gone for good, remove it",
-                    (manager ? "docker node demote " + quoted + "\n" : "") + "docker node rm " + quoted));
+                    (manager ? "skep node demote " + quoted + "\n" : "") + "skep node rm " + quoted));
         }
         findings.add(new StatusFinding(
                 Severity.WARNING,
@@ -317,7 +317,7 @@ public final class ClusterStatus {
                 Subject.CLUSTER,
                 "the swarm's root CA certificate",
                 SwarmCertificate.ofRoot(visible),
-                new Hint("rotate the CA", "docker swarm ca --rotate"));
+                new Hint("rotate the CA", "skep swarm ca --rotate"));
         for (Node node : visible.nodes().values()) {
             addCertificate(
                     Subject.of(node),
@@ -325,7 +325,7 @@ public final class ClusterStatus {
                     SwarmCertificate.of(node),
                     new Hint(
                             "on that node, check that its clock is right and that it reaches a manager",
-                            "docker info"));
+                            Explainer.localStatusCommand(node)));
         }
     }
 

@@ -122,7 +122,7 @@ public final class DataFindings {
         return new Hint(
                 "return to the copy on " + node + ", without the writes made since",
                 DataRecords.isHostPath(source)
-                        ? "docker service update --constraint-add " + ShellWords.quote("node.hostname==" + node) + " "
+                        ? "skep service update --constraint-add " + ShellWords.quote("node.hostname==" + node) + " "
                                 + ShellWords.quote(service)
                         : "skep volume adopt " + source + " --node " + ShellWords.quote(node));
     }

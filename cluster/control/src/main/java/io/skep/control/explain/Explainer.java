@@ -6,6 +6,7 @@ import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -94,6 +95,15 @@ public final class Explainer {
 
     public Explanation explain(Service service) {
         FindingCollector findings = new FindingCollector();
+        if (service.getStopped()) {
+            String name = DisplayFormat.serviceName(service);
+            findings.add(
+                    name,
+                    Diagnosis.of(
+                            "it was stopped on request, and gets no tasks",
+                            new Hint("start it", "skep start " + ShellWords.quote(name))));
+            return new Explanation("service", service.getId(), name, "stopped", findings.list());
+        }
         addUpdate(service, findings);
         new StartExplainer(state, visible).addIgnoredLabel(service, findings);
         ScheduleExplainer.add(service, now, findings);
@@ -179,6 +189,11 @@ public final class Explainer {
         return conditions.size();
     }
 
+    /** Returns the command that shows a node's own view, in the CLI that its host has. */
+    static String localStatusCommand(Node node) {
+        return NodeCapabilities.isSkep(node) ? "skep status" : "docker info";
+    }
+
     private static String conditionCount(int count) {
         return count == 0
                 ? ""
@@ -248,8 +263,8 @@ public final class Explainer {
                     DisplayFormat.serviceName(service),
                     Diagnosis.of(
                             service.getUpdateStatus().getMessage(),
-                            new Hint("roll back to the previous spec", "docker service rollback " + name),
-                            new Hint("resume the update", "docker service update " + name)));
+                            new Hint("roll back to the previous spec", "skep service rollback " + name),
+                            new Hint("resume the update", "skep service update " + name)));
         } else if (update == UpdateState.ROLLBACK_STARTED || update == UpdateState.ROLLBACK_COMPLETED) {
             findings.add(
                     DisplayFormat.serviceName(service),
@@ -356,7 +371,7 @@ public final class Explainer {
                             new Hint(
                                     "on that node, check that the daemon is running"
                                             + " and can reach a manager on port 2377",
-                                    "docker info")));
+                                    localStatusCommand(node))));
         }
         new MoveExplainer(visible).add(node, findings);
         HandoverExplainer.add(visible, visible.tasksOfNode(node.getId()), now, findings);

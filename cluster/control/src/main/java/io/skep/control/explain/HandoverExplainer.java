@@ -42,6 +42,6 @@ final class HandoverExplainer {
         return Diagnosis.of(
                 "runs on the drained node " + node + " until its replacement does, for at most "
                         + HumanDuration.format(left) + " more",
-                new Hint("end the drain", "docker node update --availability active " + ShellWords.quote(node)));
+                new Hint("end the drain", "skep node resume " + ShellWords.quote(node)));
     }
 }

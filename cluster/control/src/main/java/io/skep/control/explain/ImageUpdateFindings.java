@@ -71,7 +71,7 @@ public final class ImageUpdateFindings {
                                 "the label " + SkepLabel.UPDATE.key() + " is not in effect",
                                 new Hint(
                                         "check its value, and confirm it with any update",
-                                        "docker service update " + DisplayFormat.serviceName(service)))
+                                        "skep service update " + DisplayFormat.serviceName(service)))
                         .withKey("inactive"));
             }
         }
@@ -142,13 +142,13 @@ public final class ImageUpdateFindings {
     private static Hint checkHint(WatchedService watched) {
         if (watched.ownerDenial() == null) {
             return new Hint(
-                    "check the image's name; for a private one, run docker login and store the login",
-                    "docker service update --with-registry-auth " + watched.name());
+                    "check the image's name; for a private one, run skep registry login and store the login",
+                    "skep service update --with-registry-auth " + watched.name());
         }
         return new Hint(
                 "restore the permissions of the user who set the label, or set it again yourself",
-                "docker service update --label-rm " + SkepLabel.UPDATE.key() + " " + watched.name()
-                        + "\ndocker service update --label-add " + SkepLabel.UPDATE.key() + "="
+                "skep service update --label-rm " + SkepLabel.UPDATE.key() + " " + watched.name()
+                        + "\nskep service update --label-add " + SkepLabel.UPDATE.key() + "="
                         + watched.policy().mode() + " " + watched.name());
     }
 

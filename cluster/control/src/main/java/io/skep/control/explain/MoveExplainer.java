@@ -62,9 +62,7 @@ final class MoveExplainer {
                                     + (move.getPhase() == VolumeMove.Phase.CANCELLED ? " was " : " ")
                                     + status,
                             new Hint("move it yourself", command + " --to NODE"),
-                            new Hint(
-                                    "end the drain",
-                                    "docker node update --availability active " + ShellWords.quote(source))));
+                            new Hint("end the drain", "skep node resume " + ShellWords.quote(source))));
         }
     }
 

@@ -36,7 +36,7 @@ final class NearFindings {
                 "runs on another node than " + other + ", which cannot see it through the Docker socket",
                 new Hint(
                         "place it again; first check its constraints, and move its volumes to that node",
-                        "docker service update --force " + ShellWords.quote(DisplayFormat.serviceName(service))),
+                        "skep restart " + ShellWords.quote(DisplayFormat.serviceName(service))),
                 new Hint(
                         "if " + other + " does not need to see it, add " + SkepLabel.NEAR.key()
                                 + ": \"\" to its deploy.labels",

@@ -239,8 +239,7 @@ final class PlacementExplainer {
             case MAX_REPLICAS ->
                 List.of(new Hint(
                         "allow more replicas per node",
-                        "docker service update --replicas-max-per-node " + (filters.maxReplicas() + 1) + " "
-                                + service));
+                        "skep service update --replicas-max-per-node " + (filters.maxReplicas() + 1) + " " + service));
             case VOLUMES -> List.of(new Hint("use a mount of type=volume instead", ""));
         };
     }
@@ -258,7 +257,7 @@ final class PlacementExplainer {
         }
         return new Hint(
                 "run the plugin as a host service on a node, with the socket /run/docker/plugins/" + missing.name()
-                        + ".sock or a spec file in /etc/docker/plugins; Skep does not support docker plugin install",
+                        + ".sock or a spec file in /etc/docker/plugins; Skep does not support managed plugins",
                 "");
     }
 
@@ -286,11 +285,11 @@ final class PlacementExplainer {
     static Hint activateHint(Node node) {
         return new Hint(
                 "set " + DisplayFormat.name(node) + " to active",
-                "docker node update --availability active " + ShellWords.quote(DisplayFormat.name(node)));
+                "skep node resume " + ShellWords.quote(DisplayFormat.name(node)));
     }
 
     private String reservation(Resources reserved) {
-        StringBuilder command = new StringBuilder("docker service update");
+        StringBuilder command = new StringBuilder("skep service update");
         if (reserved.getMemoryBytes() > 0) {
             command.append(" --reserve-memory SIZE");
         }
@@ -316,7 +315,7 @@ final class PlacementExplainer {
             }
         }
         if (hints.isEmpty()) {
-            hints.add(new Hint("remove a constraint", "docker service update --constraint-rm CONSTRAINT " + service));
+            hints.add(new Hint("remove a constraint", "skep service update --constraint-rm CONSTRAINT " + service));
         }
         return hints;
     }
@@ -391,7 +390,7 @@ final class PlacementExplainer {
         String better = key + (constraint.equal() ? "==" : "!=") + value;
         return new Hint(
                 text + "; did you mean " + better + "?",
-                "docker service update --constraint-rm " + ShellWords.quote(written) + " --constraint-add "
+                "skep service update --constraint-rm " + ShellWords.quote(written) + " --constraint-add "
                         + ShellWords.quote(better) + " " + service);
     }
 
@@ -401,13 +400,13 @@ final class PlacementExplainer {
         return constraint.equal() && key.startsWith(Constraint.NODE_LABELS)
                 ? new Hint(
                         text + "; add the label to a node",
-                        "docker node update --label-add " + ShellWords.quote(label + "=" + constraint.value())
-                                + " "
-                                + (isVisible(example) ? ShellWords.quote(DisplayFormat.name(example)) : "NODE"))
+                        "skep node label "
+                                + (isVisible(example) ? ShellWords.quote(DisplayFormat.name(example)) : "NODE") + " "
+                                + ShellWords.quote(label + "=" + constraint.value()))
                 : new Hint(text + "; remove the constraint", remove(written));
     }
 
     private String remove(String written) {
-        return "docker service update --constraint-rm " + ShellWords.quote(written) + " " + service;
+        return "skep service update --constraint-rm " + ShellWords.quote(written) + " " + service;
     }
 }

@@ -164,7 +164,7 @@ final class ProxyFaults {
     }
 
     private static Hint logs(Task task) {
-        return new Hint("check its logs", "docker service logs " + ShellWords.quote(task.getId()));
+        return new Hint("check its logs", "skep logs " + ShellWords.quote(task.getId()));
     }
 
     private static Hint label(Task task, @Nullable TaskSockets sockets) {
@@ -179,7 +179,7 @@ final class ProxyFaults {
                 "set the label " + key + " to the port on which the application serves plain HTTP",
                 others.size() != 1
                         ? ""
-                        : "docker service update --label-add " + key + "=" + others.getFirst() + " "
+                        : "skep service update --label-add " + key + "=" + others.getFirst() + " "
                                 + ShellWords.quote(task.getServiceAnnotations().getName()));
     }
 }

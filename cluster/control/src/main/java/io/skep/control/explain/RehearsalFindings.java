@@ -41,7 +41,7 @@ public final class RehearsalFindings {
                         Subject.CLUSTER,
                         "this cluster is a rehearsal of a restore",
                         details,
-                        List.of(new Hint("to end it, run this on the rehearsal's hosts", "docker swarm leave --force")))
+                        List.of(new Hint("to end it, run this on the rehearsal's hosts", "skep swarm leave --force")))
                 .withKey("rehearsal")
                 .silent());
     }

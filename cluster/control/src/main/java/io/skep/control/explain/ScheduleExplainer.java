@@ -79,7 +79,7 @@ final class ScheduleExplainer {
         Hint logs = new Hint("check its logs", "skep job logs " + name);
         Hint timeout = new Hint(
                 "set how long a run may take",
-                "docker service update --label-add " + SkepLabel.SCHEDULE_TIMEOUT.key() + "=DURATION " + name);
+                "skep service update --label-add " + SkepLabel.SCHEDULE_TIMEOUT.key() + "=DURATION " + name);
         if (run.getState() == JobRun.State.TIMED_OUT) {
             findings.add(name, Diagnosis.of("its last run was stopped: " + run.getError(), logs, timeout));
         } else if (run.getState() == JobRun.State.FAILED) {

@@ -77,6 +77,9 @@ public record ServiceHealth(
     }
 
     public static ServiceHealth of(ClusterState state, Service service, Instant now) {
+        if (service.getStopped()) {
+            return new ServiceHealth(State.HEALTHY, 0, 0, null, List.of());
+        }
         Collection<Slot> slots = slots(state, service, now);
         long running = slots.stream().filter(slot -> slot.running).count();
         if (TaskStates.isJob(service)) {

@@ -57,7 +57,7 @@ final class StartExplainer {
         String text = "pending: " + dependency.waitingText() + (dependency.required() ? "" : bound());
         Hint remove = new Hint(
                 "start it without its dependencies",
-                "docker service update --label-rm " + SkepLabel.DEPENDS_ON.key() + " "
+                "skep service update --label-rm " + SkepLabel.DEPENDS_ON.key() + " "
                         + DisplayFormat.serviceName(service));
         Service other = visible.services().byName(dependency.service());
         if (other == null) {
@@ -88,6 +88,9 @@ final class StartExplainer {
     }
 
     private String cause(Service other, Dependency dependency) {
+        if (other.getStopped()) {
+            return ": it is stopped";
+        }
         if (TaskStates.isJob(other)) {
             List<JobRun> runs = JobRuns.of(state, other);
             if (runs.isEmpty()) {
@@ -129,6 +132,6 @@ final class StartExplainer {
                 "its label " + label + " is not in effect: an earlier version of Skep stored it",
                 new Hint(
                         "update the service, which applies the label if it is valid",
-                        "docker service update " + service));
+                        "skep service update " + service));
     }
 }

@@ -321,7 +321,7 @@ final class TaskExplainer {
                                     + " ago and will not be restarted: its restart condition is " + condition(task),
                             new Hint(
                                     "restart it whenever it exits",
-                                    "docker service update --restart-condition any "
+                                    "skep service update --restart-condition any "
                                             + ShellWords.quote(DisplayFormat.serviceName(service))));
         }
         if (!failed(task)) {
@@ -337,8 +337,7 @@ final class TaskExplainer {
                             ? new Hint("run it again now", "skep job run " + DisplayFormat.serviceName(service))
                             : new Hint(
                                     "redeploy the service",
-                                    "docker service update --force "
-                                            + ShellWords.quote(DisplayFormat.serviceName(service))));
+                                    "skep restart " + ShellWords.quote(DisplayFormat.serviceName(service))));
         }
         String why = task.getSpec().getRestart().getMaxAttempts() > 0
                         && task.getSpec().getRestart().getCondition() != RestartCondition.NONE
@@ -455,7 +454,7 @@ final class TaskExplainer {
                     logsHint(task),
                     new Hint(
                             "it was stopped because its health check failed; if it only starts slowly, give it longer",
-                            "docker service update --health-start-period DURATION " + service));
+                            "skep service update --health-start-period DURATION " + service));
         }
         if (error.contains("address already in use") || error.contains("port is already allocated")) {
             return List.of(new Hint(
@@ -465,16 +464,15 @@ final class TaskExplainer {
             if (error.contains("bind source path does not exist")) {
                 return List.of(new Hint(
                         "create the bind mount's source path on " + nodeOf(task) + ", or exclude that node",
-                        "docker service update --constraint-add " + ShellWords.quote("node.id!=" + task.getNodeId())
-                                + " " + service));
+                        "skep service update --constraint-add " + ShellWords.quote("node.id!=" + task.getNodeId()) + " "
+                                + service));
             }
             if (error.contains("image") || error.contains("manifest") || error.contains("pull")) {
                 String image = DisplayFormat.imageName(spec);
                 return List.of(new Hint(
                         "check the image name and that " + nodeOf(task) + " can reach the registry; for a private"
-                                + " image, run docker login and send the credentials to the nodes",
-                        "docker service update --with-registry-auth --image " + ShellWords.quote(image) + " "
-                                + service));
+                                + " image, run skep registry login and send the credentials to the nodes",
+                        "skep service update --with-registry-auth --image " + ShellWords.quote(image) + " " + service));
             }
             return List.of();
         }
@@ -487,7 +485,7 @@ final class TaskExplainer {
         } else if (exitCode == KILLED) {
             hints.add(new Hint(
                     "it was killed (exit code 137), possibly out of memory; raise its memory limit",
-                    "docker service update --limit-memory SIZE " + service));
+                    "skep service update --limit-memory SIZE " + service));
         } else if (cannotRunCommand(task)) {
             hints.add(
                     new Hint("its command could not be run; check that it exists in the image and is executable", ""));
@@ -497,7 +495,7 @@ final class TaskExplainer {
     }
 
     private static Hint logsHint(Task task) {
-        return new Hint("check its logs", "docker service logs " + ShellWords.quote(task.getId()));
+        return new Hint("check its logs", "skep logs " + ShellWords.quote(task.getId()));
     }
 
     private Hint memoryHint(Task task, String service) {
@@ -505,10 +503,10 @@ final class TaskExplainer {
         return limit > 0
                 ? new Hint(
                         "raise its memory limit of " + ByteSizes.format(limit),
-                        "docker service update --limit-memory SIZE " + service)
+                        "skep service update --limit-memory SIZE " + service)
                 : new Hint(
                         "it has no memory limit, so " + nodeOf(task) + " ran out of memory; reserve what it needs",
-                        "docker service update --reserve-memory SIZE " + service);
+                        "skep service update --reserve-memory SIZE " + service);
     }
 
     private boolean reportsOomKills(Task task) {

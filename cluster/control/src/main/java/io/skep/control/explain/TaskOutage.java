@@ -133,7 +133,7 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
                         port.getInherited()
                                 ? "has not opened port " + port.getPort() + "/tcp, on which an earlier task listened"
                                 : "has closed port " + port.getPort() + "/tcp",
-                        List.of(new Hint("check its logs", "docker service logs " + ShellWords.quote(task.getId())))));
+                        List.of(new Hint("check its logs", "skep logs " + ShellWords.quote(task.getId())))));
             }
         }
     }
@@ -155,8 +155,7 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
                 .forEach(hints::add);
         hints.add(new Hint(
                 "replace the service's tasks",
-                "docker service update --force "
-                        + ShellWords.quote(task.getServiceAnnotations().getName())));
+                "skep restart " + ShellWords.quote(task.getServiceAnnotations().getName())));
         return new Diagnosis(sockets == null ? text : text + "; it " + sockets.describe(), List.of(), hints);
     }
 

@@ -122,6 +122,9 @@ public record UpdateOutlook(
             return new UpdateOutlook(State.WAITING, image, "paused since the restore, until skep update run");
         }
         Service service = watched.service();
+        if (service.getStopped()) {
+            return new UpdateOutlook(State.WAITING, image, "the service is stopped");
+        }
         if (service.getSpec().hasReplicated()
                 && service.getSpec().getReplicated().getReplicas() == 0) {
             return new UpdateOutlook(State.WAITING, image, "the service is scaled to 0");

@@ -56,7 +56,7 @@ public record WatchedService(ClusterState state, Service service, ImageWatch wat
             String name = DisplayFormat.serviceName(service);
             throw new CommandException(
                     CommandException.Code.INVALID_ARGUMENT,
-                    "service " + name + " has no update policy; set one with docker service update --label-add "
+                    "service " + name + " has no update policy; set one with skep service update --label-add "
                             + SkepLabel.UPDATE.key() + "=notify " + name);
         }
         return watched;

@@ -123,11 +123,12 @@ public record JobSchedule(
         return expression.strip().equalsIgnoreCase(MANUAL);
     }
 
-    /** Returns whether a scheduled job starts no runs, because it is scaled to 0. */
+    /** Returns whether a scheduled job starts no runs, because it is stopped or scaled to 0. */
     public static boolean isSuspended(Service job) {
         return job.hasSchedule()
-                && job.getSpec().hasReplicatedJob()
-                && job.getSpec().getReplicatedJob().getTotalCompletions() == 0;
+                && (job.getStopped()
+                        || (job.getSpec().hasReplicatedJob()
+                                && job.getSpec().getReplicatedJob().getTotalCompletions() == 0));
     }
 
     /** Returns whether two specs have the same schedule labels. */

@@ -82,7 +82,7 @@ public final class HostOptionResolver {
             String value = labels(spec).get(label.key());
             if (value != null && isInactive(label, value, spec) && !setsNothing(label, value)) {
                 warnings.add("label " + label.key() + " has no effect, because it was set before this cluster supported"
-                        + " it; to activate it, run \"docker service update --label-rm " + label.key() + " "
+                        + " it; to activate it, run \"skep service update --label-rm " + label.key() + " "
                         + ShellWords.quote(spec.getAnnotations().getName()) + "\" and add it again");
             }
         }

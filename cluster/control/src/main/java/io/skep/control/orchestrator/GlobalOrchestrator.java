@@ -99,7 +99,7 @@ public final class GlobalOrchestrator extends Orchestrator {
         while (keys.hasNext() && !transaction.isFull()) {
             SlotKey key = keys.next();
             Service service = transaction.state().services().get(key.serviceId());
-            if (service == null || reconcile(transaction, now, service, List.of(key))) {
+            if (service == null || service.getStopped() || reconcile(transaction, now, service, List.of(key))) {
                 keys.remove();
             }
         }

@@ -99,6 +99,12 @@ abstract class Orchestrator implements Loop {
             return;
         }
         Task changed = task.object();
+        if (owner.getStopped()) {
+            if (TaskStates.isDesired(changed)) {
+                servicesToReconcile.add(owner.getId());
+            }
+            return;
+        }
         boolean removed = task.after() == null;
         if (!removed) {
             queueRestartIfNeeded(state, changed);
@@ -144,6 +150,8 @@ abstract class Orchestrator implements Loop {
                 && handles(after)
                 && (before == null
                         || !before.getSpecVersion().equals(after.getSpecVersion())
+                        || after.getStopped()
+                        || before.getStopped()
                         || !before.getJobStatus().equals(after.getJobStatus())
                         || JobRuns.isActive(before) != JobRuns.isActive(after)
                         || (before.hasEndpoint() && !before.getEndpoint().equals(after.getEndpoint()))
@@ -173,7 +181,8 @@ abstract class Orchestrator implements Loop {
             String id = services.next();
             services.remove();
             Service service = transaction.state().services().get(id);
-            if (service != null && !reconcile(transaction, now, service)) {
+            if (service != null
+                    && !(service.getStopped() ? stop(transaction, service) : reconcile(transaction, now, service))) {
                 unfinished = id;
             }
         }
@@ -183,11 +192,31 @@ abstract class Orchestrator implements Loop {
         }
     }
 
+    /**
+     * Shuts down the tasks of a stopped service, which stay as its history; returns false if the transaction filled up
+     * first.
+     */
+    private static boolean stop(Transaction transaction, Service service) {
+        if (service.hasUpdateStatus()) {
+            transaction.put(
+                    Kind.SERVICE, service.toBuilder().clearUpdateStatus().build());
+        }
+        for (Task task : List.copyOf(transaction.state().tasksOfService(service.getId()))) {
+            if (transaction.isFull()) {
+                return false;
+            }
+            if (!TaskStates.isJob(service) || task.getStatus().getState() != TaskState.COMPLETE) {
+                TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
+            }
+        }
+        return true;
+    }
+
     private void restart(Transaction transaction, Instant now, String taskId) {
         ClusterState state = transaction.state();
         Task task = state.tasks().get(taskId);
         Service service = task == null ? null : state.services().get(task.getServiceId());
-        if (task == null || service == null || !handles(service) || !mustRestart(state, task)) {
+        if (task == null || service == null || !handles(service) || service.getStopped() || !mustRestart(state, task)) {
             return;
         }
         // A replacement that fails early still waits for its restart delay, or a failing image pull would be retried in

@@ -11,6 +11,7 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.Version;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,6 +45,9 @@ public final class ReplicatedOrchestrator extends Orchestrator {
         final Version version;
         final long replicas;
         final Set<SlotKey> surplus = new LinkedHashSet<>();
+        /** The slots from before a stop. They are filled first, because volumes may be named after them. */
+        final ArrayDeque<SlotKey> stopped = new ArrayDeque<>();
+
         long missing;
         long lastTried;
         boolean invalidated;
@@ -82,7 +86,7 @@ public final class ReplicatedOrchestrator extends Orchestrator {
     @Override
     protected void observeService(Event<Service> event) {
         super.observeService(event);
-        if (event.after() == null) {
+        if (event.after() == null || event.object().getStopped()) {
             unfinished.remove(event.id());
         } else {
             invalidateScaling(event.id());
@@ -134,6 +138,11 @@ public final class ReplicatedOrchestrator extends Orchestrator {
             List<Task> current = restarts.current(state, service, tasks);
             if (current.isEmpty()) {
                 resize.surplus.add(key);
+                if (tasks.stream()
+                        .anyMatch(task -> task.getDesiredState() != TaskState.REMOVE
+                                && RestartSupervisor.predatesStart(service, task))) {
+                    resize.stopped.add(key);
+                }
             } else {
                 boolean plain = tasks.size() == 1
                         && service.hasSpecVersion()
@@ -161,7 +170,9 @@ public final class ReplicatedOrchestrator extends Orchestrator {
 
     private boolean addSlots(Transaction transaction, Instant now, Service service, ScaleOperation resize) {
         while (resize.missing > 0) {
-            SlotKey key = new SlotKey(service.getId(), resize.lastTried + 1, "");
+            SlotKey key = resize.stopped.isEmpty()
+                    ? new SlotKey(service.getId(), resize.lastTried + 1, "")
+                    : resize.stopped.getFirst();
             List<Task> tasks = slots.tasks(transaction.state(), key);
             if (restarts.current(transaction.state(), service, tasks).isEmpty()) {
                 if (!fillSlot(transaction, now, service, key, TaskState.RUNNING)) {
@@ -170,7 +181,9 @@ public final class ReplicatedOrchestrator extends Orchestrator {
                 resize.surplus.remove(key);
                 resize.missing--;
             }
-            resize.lastTried++;
+            if (resize.stopped.poll() == null) {
+                resize.lastTried++;
+            }
         }
         return true;
     }

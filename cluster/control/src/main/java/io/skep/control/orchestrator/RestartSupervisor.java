@@ -231,6 +231,7 @@ public final class RestartSupervisor implements Loop {
             if (!earlier.getId().equals(task.getId())
                     && TaskStates.sameVersion(earlier, task)
                     && TaskStates.terminatedOnItsOwn(earlier)
+                    && !predatesStart(service, earlier)
                     && TaskStates.statusTime(earlier).isAfter(since)) {
                 restarts++;
             }
@@ -253,12 +254,19 @@ public final class RestartSupervisor implements Loop {
             return runnable;
         }
         Task last = lastServingTask(state, service, slot);
-        if (Updater.isRollingBack(service) && !belongsToRollback(state, service, last)) {
+        if (predatesStart(service, last)
+                || (Updater.isRollingBack(service) && !belongsToRollback(state, service, last))) {
             return runnable;
         }
         return last.getDesiredState() == TaskState.REMOVE || mayRestart(state, service, last)
                 ? List.of()
                 : List.of(last);
+    }
+
+    /** Returns whether a task is from before its service was last stopped and started. */
+    static boolean predatesStart(Service service, Task task) {
+        return service.hasStartedAt()
+                && TaskStates.createdAt(task).isBefore(ProtoTimes.instant(service.getStartedAt()));
     }
 
     /**

@@ -37,6 +37,7 @@ public final class TaskReplacer {
         TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
         Service service = transaction.state().services().get(task.getServiceId());
         if (service == null
+                || service.getStopped()
                 || !task.getJobIteration().equals(service.getJobStatus().getJobIteration())) {
             return;
         }

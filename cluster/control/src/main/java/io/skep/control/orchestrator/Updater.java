@@ -175,7 +175,7 @@ public final class Updater implements Loop {
     @Override
     public void observe(Event<?> event, ClusterState state) {
         Event<Service> service = event.as(Kind.SERVICE);
-        if (service != null && service.after() == null) {
+        if (service != null && (service.after() == null || service.object().getStopped())) {
             runs.remove(service.id());
         }
         Event<Task> task = event.as(Kind.TASK);
@@ -380,7 +380,7 @@ public final class Updater implements Loop {
         }
 
         boolean isActive(Service service) {
-            return !isPaused(service) && version.equals(service.getSpecVersion());
+            return !isPaused(service) && !service.getStopped() && version.equals(service.getSpecVersion());
         }
 
         /** A slot is outdated again if the task that it kept lost its node, or the service got other addresses. */

@@ -91,7 +91,7 @@ public final class RotationCommands {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
                     current
-                            + " is being rotated; wait for that, or undo it with \"docker service rollback\" on one of its services");
+                            + " is being rotated; wait for that, or undo it with \"skep service rollback\" on one of its services");
         }
         DataVersion next = known != null
                 ? known
@@ -193,6 +193,6 @@ public final class RotationCommands {
         }
         throw new CommandException(
                 Code.FAILED_PRECONDITION,
-                next + " cannot be rotated now: " + obstacle + " \"docker service rollback " + name + "\"");
+                next + " cannot be rotated now: " + obstacle + " \"skep service rollback " + name + "\"");
     }
 }

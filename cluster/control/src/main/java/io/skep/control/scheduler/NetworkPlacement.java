@@ -136,8 +136,7 @@ final class NetworkPlacement {
                 "its task is on node " + nodeName(nodeId()) + ", which cannot run this task (" + reason + ")",
                 new Choice("change this service or the node", ""),
                 new Choice(
-                        "place that service again, if it keeps no data on its node",
-                        "docker service update --force " + providerName()));
+                        "place that service again, if it keeps no data on its node", "skep restart " + providerName()));
     }
 
     /** Returns why a task that has a choice of nodes must not take this one, or null. */

@@ -141,7 +141,7 @@ final class RollbackTarget {
                     + " choose one with --to" + seeHistory());
         } else if (last == null || last.getPreviousCount() == 0) {
             throw refusal(title() + " has no previous deploy: skep stack deploy has not updated it yet;"
-                    + " for one service, use docker service rollback");
+                    + " for one service, use skep service rollback");
         }
         return last;
     }

@@ -60,7 +60,7 @@ final class ServiceVerdict {
         this.now = now;
         this.isStatusCurrent = isStatusCurrent;
         this.ports = new ExpectedPorts(state, update, service, now);
-        this.newest = findNewest();
+        this.newest = service.getStopped() ? List.of() : findNewest();
         this.crashes = findCrashes();
         // While a service is updating, its own failure action could still roll it back without its data.
         this.good = isUp()
@@ -83,6 +83,9 @@ final class ServiceVerdict {
 
     /** Returns whether each task runs or has completed, however briefly. */
     boolean isUp() {
+        if (service.getStopped()) {
+            return true;
+        }
         if (TaskStates.isJob(service)) {
             return service.hasSchedule()
                     || RunProgress.of(state, service).state() == JobRun.State.SUCCEEDED

@@ -72,6 +72,8 @@ public final class StackLock {
                         : covers(service.getSpec()).or(covers(back ? service.getPreviousSpec() : request.getSpec()));
             }
             case REMOVE_SERVICE -> covers(state, command.getRemoveService().getServiceId());
+            case CHANGE_SERVICE_STATE ->
+                covers(state, command.getChangeServiceState().getServiceId());
             case RUN_JOB -> covers(state, command.getRunJob().getServiceId());
             case ROTATE_DATA ->
                 command.getRotateData().getDryRun()

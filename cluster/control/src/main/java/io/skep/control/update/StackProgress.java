@@ -108,6 +108,9 @@ public final class StackProgress {
             List<Task> tasks,
             StackHealth.@Nullable Problem problem,
             String awaitedPorts) {
+        if (service.getStopped()) {
+            return "stopped; to start it, run: skep start " + DisplayFormat.serviceName(service);
+        }
         ServiceSpec spec = service.getSpec();
         long wanted = spec.hasReplicated()
                 ? spec.getReplicated().getReplicas()

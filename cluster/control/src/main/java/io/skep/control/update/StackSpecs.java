@@ -212,7 +212,9 @@ final class StackSpecs {
 
     private Service restored(
             ClusterState state, Instant now, StackUpdate update, Service previous, @Nullable Service current) {
-        Service.Builder service = current == null ? Service.newBuilder().setId(ids.nextId()) : current.toBuilder();
+        Service.Builder service = current == null
+                ? Service.newBuilder().setId(ids.nextId()).setStopped(previous.getStopped())
+                : current.toBuilder();
         service.setSpec(previous.getSpec())
                 .setSpecVersion(Version.newBuilder().setIndex(state.version()))
                 .setOrdered(service.getOrdered() || previous.getOrdered())

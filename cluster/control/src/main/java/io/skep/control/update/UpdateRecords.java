@@ -117,8 +117,10 @@ public final class UpdateRecords {
     static List<Service> snapshot(ClusterState state, String stack) {
         return StackUpdates.services(state, stack).stream()
                 .map(service -> {
-                    Service.Builder kept =
-                            Service.newBuilder().setSpec(service.getSpec()).setOrdered(service.getOrdered());
+                    Service.Builder kept = Service.newBuilder()
+                            .setSpec(service.getSpec())
+                            .setOrdered(service.getOrdered())
+                            .setStopped(service.getStopped());
                     return (service.hasSchedule() ? kept.setSchedule(ScheduleStatus.getDefaultInstance()) : kept)
                             .build();
                 })

@@ -33,7 +33,7 @@ final class DumpTargets {
                         && !allows(service, task, dump.getCommand())) {
                     String name = DisplayFormat.serviceName(service);
                     return "task " + task.getId() + " of service " + name + " runs another spec than the one with the"
-                            + " dump command; wait for the update, or finish it with \"docker service update --force"
+                            + " dump command; wait for the update, or finish it with \"skep service update --force"
                             + " --update-delay 0s " + name + "\"";
                 }
             }

@@ -114,7 +114,7 @@ public final class RestoredVolumes {
                 "node " + awaited.getFirst() + (awaited.size() > 1 ? " and " + (awaited.size() - 1) + " more" : "")
                         + " may have a newer copy of volume " + name + " than the restored cluster state knows",
                 new Choice("wait until all nodes have reconnected or are down", ""),
-                new Choice("remove a node that is lost", "docker node rm NODE"),
+                new Choice("remove a node that is lost", "skep node rm NODE"),
                 new Choice("choose the copy to use", adopt));
     }
 }

@@ -190,9 +190,7 @@ public final class VolumePlacement {
             return new VolumeObstacle(
                     pinned(volume) + ", which is "
                             + (owner.getSpec().getAvailability() == Availability.DRAIN ? "drained" : "paused"),
-                    new Choice(
-                            "activate the node",
-                            "docker node update --availability active " + ShellWords.quote(DisplayFormat.name(owner))),
+                    new Choice("activate the node", "skep node resume " + ShellWords.quote(DisplayFormat.name(owner))),
                     move(volume),
                     releaseAllOn(volume.getNodeId()));
         }

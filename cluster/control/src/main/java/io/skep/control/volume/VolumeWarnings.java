@@ -39,11 +39,11 @@ public final class VolumeWarnings {
                             .contains(mount.mount())) {
                 warnings.add("the node of the task reports no volume at "
                         + mount.mount().getTarget() + ": the next task starts with a new one. Check the label "
-                        + SkepLabel.BACKUP_MOUNTS.key() + ", and save any data there with docker cp");
+                        + SkepLabel.BACKUP_MOUNTS.key() + ", and save any data there with skep cp");
             } else if (volume == null && mount.isAnonymous()) {
                 warnings.add("the anonymous volume at " + mount.mount().getTarget() + " is on a Docker Engine or an"
                         + " older Skep node, which cannot pass it on: the next task starts with an empty volume."
-                        + " Save its data with docker cp on that node, or upgrade the node first");
+                        + " Save its data with skep cp, or docker cp on a Docker Engine, or upgrade the node first");
             } else if (volume == null) {
                 addUnpinned(state, service, mount, warnings);
             } else if (volume.getKind() == VolumeRecord.Kind.PINNED) {

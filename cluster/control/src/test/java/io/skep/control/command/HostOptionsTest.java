@@ -194,7 +194,7 @@ class HostOptionsTest {
                 .hasSize(2)
                 .first()
                 .asString()
-                .contains("docker service update --label-rm io.skep.privileged web");
+                .contains("skep service update --label-rm io.skep.privileged web");
 
         update(spec -> spec.getAnnotationsBuilder().removeLabels("io.skep.privileged"));
         update(spec -> spec.getAnnotationsBuilder().putLabels("io.skep.privileged", "true"));

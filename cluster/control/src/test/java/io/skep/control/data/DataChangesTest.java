@@ -26,8 +26,8 @@ final class DataChangesTest {
             shop_one | shop_db  | shop_two | run: skep volume rename shop_one shop_two
             shop_one | shop_sql | shop_two | this service's earlier name, run: skep volume rename shop_one shop_two
             shop_one | mall_db  | mall_one | skep volume rename shop_one mall_one
-            shop_one | shop_db  | /srv/a b | docker service scale shop_db=0; skep volume export shop_one '/srv/a b' --node b --replace
-            /srv/one | shop_db  | shop_two | docker service scale shop_db=0; skep volume import shop_two /srv/one --node b
+            shop_one | shop_db  | /srv/a b | skep service scale shop_db=0; skep volume export shop_one '/srv/a b' --node b --replace
+            /srv/one | shop_db  | shop_two | skep service scale shop_db=0; skep volume import shop_two /srv/one --node b
             /srv/one | shop_db  | /srv/two | on node b: mkdir -p /srv && mv --backup=numbered -T /srv/one /srv/two
             """)
     void namesTheCommandAlsoAfterTheStackWasRemoved(String before, String service, String after, String command) {

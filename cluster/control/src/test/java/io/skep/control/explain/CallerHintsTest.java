@@ -36,11 +36,11 @@ class CallerHintsTest {
         cluster.create(privileged);
 
         assertThat(shown(Role.VIEWER, "")).isEqualTo("fix it");
-        assertThat(shown(Role.VIEWER, "docker service logs web")).isEqualTo("docker service logs web");
-        assertThat(shown(Role.VIEWER, "docker service rollback web")).isEqualTo("ask an operator: fix it");
-        assertThat(shown(Role.OPERATOR, "docker service update web")).isEqualTo("docker service update web");
-        assertThat(shown(Role.OPERATOR, "docker service update vpn")).isEqualTo("ask an administrator: fix it");
-        assertThat(shown(Role.OPERATOR, "skep why web\ndocker node rm oak")).isEqualTo("ask an administrator: fix it");
+        assertThat(shown(Role.VIEWER, "skep logs web")).isEqualTo("skep logs web");
+        assertThat(shown(Role.VIEWER, "skep service rollback web")).isEqualTo("ask an operator: fix it");
+        assertThat(shown(Role.OPERATOR, "skep service update web")).isEqualTo("skep service update web");
+        assertThat(shown(Role.OPERATOR, "skep service update vpn")).isEqualTo("ask an administrator: fix it");
+        assertThat(shown(Role.OPERATOR, "skep why web\nskep node rm oak")).isEqualTo("ask an administrator: fix it");
         assertThat(shown(Role.ADMIN, "skep volume release data")).isEqualTo("skep volume release data");
     }
 }

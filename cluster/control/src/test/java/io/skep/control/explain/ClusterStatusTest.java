@@ -116,7 +116,7 @@ class ClusterStatusTest {
         end(TaskState.FAILED);
         cluster.advance(Duration.ofMinutes(1));
         assertThat(onlyFinding().message()).isEqualTo("0/1 tasks running");
-        assertThat(onlyFinding().hints()).extracting(Hint::command).contains("docker service update --force web");
+        assertThat(onlyFinding().hints()).extracting(Hint::command).contains("skep restart web");
     }
 
     @Test
@@ -215,16 +215,14 @@ class ClusterStatusTest {
                 .filteredOn(finding -> finding.category() == Category.UPDATE)
                 .flatExtracting(StatusFinding::hints)
                 .extracting(Hint::command)
-                .containsExactly("docker service rollback web", "docker service update web");
+                .containsExactly("skep service rollback web", "skep service update web");
     }
 
     @Test
     void downWorkerNeedsAttentionUnlessItIsDrained() {
         cluster.setNodeState("ash", NodeStatus.State.DOWN);
         assertThat(onlyFinding().message()).startsWith("node is down");
-        assertThat(onlyFinding().hints())
-                .extracting(Hint::command)
-                .containsExactly("docker info", "docker node rm ash");
+        assertThat(onlyFinding().hints()).extracting(Hint::command).containsExactly("docker info", "skep node rm ash");
 
         cluster.setAvailability("ash", Availability.DRAIN);
         assertThat(findings()).isEmpty();

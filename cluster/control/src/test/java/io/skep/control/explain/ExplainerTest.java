@@ -98,7 +98,7 @@ class ExplainerTest {
         assertThat(finding.hints())
                 .as("what helps with the node that lacks least")
                 .containsExactly(
-                        new Hint("lower the resource reservation", "docker service update --reserve-memory SIZE web"));
+                        new Hint("lower the resource reservation", "skep service update --reserve-memory SIZE web"));
     }
 
     @Test
@@ -110,7 +110,7 @@ class ExplainerTest {
         assertThat(why().findings().getFirst().hints())
                 .containsExactly(new Hint(
                         "no node has the label zoen; did you mean node.labels.zone==attic?",
-                        "docker service update --constraint-rm 'node.labels.zoen == attic' --constraint-add"
+                        "skep service update --constraint-rm 'node.labels.zoen == attic' --constraint-add"
                                 + " node.labels.zone==attic web"));
     }
 

@@ -113,7 +113,7 @@ class NotificationScenarioTest {
         assertThat(after(120)).isEmpty();
         assertThat(after(5)).containsExactly("node elm: node is down");
         assertThat(messages.getFirst().getSeverity()).isEqualTo(Notification.Severity.CRITICAL);
-        assertThat(messages.getFirst().getBody()).contains("affects app0, ", "and 10 more", "docker node rm elm");
+        assertThat(messages.getFirst().getBody()).contains("affects app0, ", "and 10 more", "skep node rm elm");
         create("typo", "oka");
         assertThat(after(3600)).containsExactly("service typo: 0/1 tasks running");
         cluster.setNodeState("elm", NodeStatus.State.READY);

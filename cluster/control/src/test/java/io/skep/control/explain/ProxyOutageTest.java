@@ -133,7 +133,7 @@ class ProxyOutageTest {
         assertThat(onlyCause()).endsWith("but " + cause);
         assertThat(findings().getFirst().hints())
                 .extracting(Hint::command)
-                .contains("docker service update --label-add io.skep.proxy.port=8080 web");
+                .contains("skep service update --label-add io.skep.proxy.port=8080 web");
         assertThat(why()).anyMatch(text -> text.startsWith("routed to port 80 for all clients, but requests fail"));
         assertThat(new ProxyStatus(cluster.state(), cluster.state(), cluster.world.now()).failingBackends())
                 .hasSize(1);

@@ -245,7 +245,7 @@ class TaskOutageTest {
         assertThat(onlyFinding().details().getFirst()).startsWith("web.1: ").endsWith("but is paused");
         assertThat(onlyFinding().hints())
                 .extracting(Hint::command)
-                .containsExactly("docker unpause c1", "docker service update --force web");
+                .containsExactly("docker unpause c1", "skep restart web");
 
         cluster.running("web-id").forEach(task -> report(task, paused));
         assertThat(onlyFinding().severity()).isEqualTo(Severity.CRITICAL);

@@ -19,7 +19,7 @@ final class EndedTasks {
             String service = record.getConfig().getLabelsOrDefault("com.docker.swarm.service.name", "");
             throw EngineException.conflict("cannot start container " + record.getName()
                     + ": its task has ended, and service " + service + " starts a new one as its restart policy says;"
-                    + " to start one now, run: docker service update --force " + ShellWords.quote(service));
+                    + " to start one now, run: skep restart " + ShellWords.quote(service));
         }
     }
 }

@@ -51,7 +51,7 @@ final class OverlayCheck {
             differences.add(
                     "network " + joined.network.name(),
                     "this node has not received its network configuration from a manager yet",
-                    "check with docker info that the node has joined and can reach a manager");
+                    "check with skep status that the node has joined and can reach a manager");
             return;
         }
         Map<OverlayEndpoint, NetworkNamespace> namespaces = new HashMap<>();

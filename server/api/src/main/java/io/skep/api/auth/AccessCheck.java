@@ -255,7 +255,8 @@ final class AccessCheck {
         return switch (type + " " + verb) {
             case "service rm" ->
                 command.setRemoveService(RemoveServiceRequest.newBuilder().setServiceId(id));
-            case "service update", "service scale" -> command.setUpdateService(update(state, id));
+            case "service update", "service scale", "service start", "service stop", "service restart" ->
+                command.setUpdateService(update(state, id));
             case "service rollback" ->
                 command.setUpdateService(update(state, id).setRollback(UpdateServiceRequest.Rollback.PREVIOUS));
             case "secret rm" ->

@@ -101,7 +101,7 @@ public final class StateBackupEndpoints {
         if (backup.cluster().getUnlockKeysCount() > 0) {
             warnings.add(
                     "the cluster is autolocked with the key from the time of the backup; after the restore, save the"
-                            + " key that \"docker swarm unlock-key\" prints");
+                            + " key that \"skep swarm unlock-key\" prints");
         }
         String nodeId = node.restore(new SwarmNode.RestoreRequest(
                 call.query("listenAddr").isEmpty() ? "0.0.0.0" : call.query("listenAddr"),

@@ -59,6 +59,9 @@ public final class ServiceJson {
         if (service.hasUpdateStatus()) {
             out.object("UpdateStatus", status -> updateStatus(status, service.getUpdateStatus()));
         }
+        if (service.getStopped()) {
+            out.flag("Stopped", true);
+        }
         if (progress != null) {
             out.object("ServiceStatus", status -> {
                 status.unsigned("RunningTasks", progress.running());

@@ -27,6 +27,7 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -136,14 +137,14 @@ public final class StatusEndpoints {
                         Category.SWARM,
                         self,
                         "this node is not part of a swarm",
-                        new Hint("create one, or join one with docker swarm join", "docker swarm init")));
+                        new Hint("create one, or join one with skep swarm join", "skep swarm init")));
             case LOCKED ->
                 findings.add(new StatusFinding(
                         Severity.CRITICAL,
                         Category.SWARM,
                         self,
                         "this manager is locked",
-                        new Hint("unlock it", "docker swarm unlock")));
+                        new Hint("unlock it", "skep swarm unlock")));
             case ERROR ->
                 findings.add(new StatusFinding(
                         Severity.CRITICAL, Category.SWARM, self, "swarm mode stopped: " + status.error(), log));
@@ -209,6 +210,12 @@ public final class StatusEndpoints {
             out.object("Services", part -> {
                 part.number("Total", visible.services().size());
                 part.number("Healthy", status.healthyServices());
+                long stopped = visible.services().values().stream()
+                        .filter(Service::getStopped)
+                        .count();
+                if (stopped > 0) {
+                    part.number("Stopped", stopped);
+                }
             });
         });
     }

@@ -52,8 +52,7 @@ public final class RotationEndpoints {
                 ? DataVersion.ofObject(ObjectLookup.find(state, kind.table(), name))
                 : null;
         if (named == null) {
-            throw new ApiException(
-                    404, kind + " " + name + " not found; create it with \"docker " + kind + " create\"");
+            throw new ApiException(404, kind + " " + name + " not found; create it with \"skep " + kind + " create\"");
         }
         return named.current(state);
     }

@@ -23,6 +23,8 @@ import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.CommandResult;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.CreateServiceRequest;
@@ -58,6 +60,9 @@ public final class ServiceEndpoints {
         router.add("POST", "/services/create", this::create);
         router.add("POST", "/services/{id}/update", this::update);
         router.add("DELETE", "/services/{id}", this::remove);
+        router.add("POST", "/skep/services/{id}/start", call -> changeState(call, ChangeServiceState.Action.START));
+        router.add("POST", "/skep/services/{id}/stop", call -> changeState(call, ChangeServiceState.Action.STOP));
+        router.add("POST", "/skep/services/{id}/restart", call -> changeState(call, ChangeServiceState.Action.RESTART));
     }
 
     private Reply list(Call call) {
@@ -77,14 +82,15 @@ public final class ServiceEndpoints {
         return Reply.json(JsonOut.array(
                 services,
                 (out, service) -> ServiceJson.write(
-                        out, withScheduleStatus(service), withProgress ? taskCounts(state, service) : null)));
+                        out, withIdleStatus(service), withProgress ? taskCounts(state, service) : null)));
     }
 
     /**
-     * Marks a scheduled job's update as complete. Otherwise the docker CLI would wait for tasks that do not exist yet.
+     * Marks the update of a scheduled job or a stopped service as complete. Otherwise the docker CLI would wait for
+     * tasks that do not exist yet.
      */
-    private static Service withScheduleStatus(Service service) {
-        if (!service.hasSchedule()) {
+    private static Service withIdleStatus(Service service) {
+        if (!service.hasSchedule() && !service.getStopped()) {
             return service;
         }
         return service.toBuilder()
@@ -92,7 +98,7 @@ public final class ServiceEndpoints {
                         .setState(UpdateStatus.UpdateState.COMPLETED)
                         .setStartedAt(service.getMeta().getUpdatedAt())
                         .setCompletedAt(service.getMeta().getUpdatedAt())
-                        .setMessage("the job runs on its schedule"))
+                        .setMessage(service.getStopped() ? "the service is stopped" : "the job runs on its schedule"))
                 .build();
     }
 
@@ -143,7 +149,7 @@ public final class ServiceEndpoints {
             case REPLICATED_JOB -> spec.getReplicatedJob().getMaxConcurrent();
             case GLOBAL, GLOBAL_JOB, MODE_NOT_SET -> wanted;
         };
-        return new ServiceJson.TaskCounts(running, desired, completed);
+        return new ServiceJson.TaskCounts(running, service.getStopped() ? 0 : desired, completed);
     }
 
     private static boolean isLost(ClusterState state, Task task) {
@@ -155,7 +161,7 @@ public final class ServiceEndpoints {
         boolean defaults = call.strictFlag("insertDefaults");
         Service found = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
         Service service = defaults ? ServiceJson.withDefaults(found) : found;
-        return Reply.json(JsonOut.object(out -> ServiceJson.write(out, withScheduleStatus(service), null)));
+        return Reply.json(JsonOut.object(out -> ServiceJson.write(out, withIdleStatus(service), null)));
     }
 
     private Reply create(Call call) throws InterruptedException {
@@ -237,7 +243,26 @@ public final class ServiceEndpoints {
         warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
         warnings.addAll(ProxyResolver.warnings(state, service.getSpec()));
         warnings.addAll(UnservedPorts.warnings(state, service));
+        if (service.getStopped()) {
+            String name = DisplayFormat.serviceName(service);
+            warnings.add("service " + name + " is stopped; to start it, run: skep start " + name);
+        }
         return warnings;
+    }
+
+    private Reply changeState(Call call, ChangeServiceState.Action action) {
+        Service service = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
+        ChangeServiceState.Builder change =
+                ChangeServiceState.newBuilder().setServiceId(service.getId()).setAction(action);
+        String seconds = call.query("t");
+        if (!seconds.matches("[0-9]{0,6}")) {
+            throw new ApiException(400, "invalid timeout \"" + seconds + "\": expected 0 to 999999 seconds");
+        }
+        if (!seconds.isEmpty()) {
+            change.getGracePeriodBuilder().setSeconds(Long.parseLong(seconds));
+        }
+        clusterProvider.execute(command -> command.setChangeServiceState(change));
+        return Reply.json(JsonOut.object(out -> out.text("ID", service.getId())));
     }
 
     private Reply remove(Call call) {

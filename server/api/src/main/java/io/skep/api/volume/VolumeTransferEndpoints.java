@@ -210,7 +210,7 @@ final class VolumeTransferEndpoints {
                 throw new ApiException(
                         409,
                         "volume " + name + " is in use by service " + service
-                                + "; stop it first, for example with \"docker service scale " + service + "=0\"");
+                                + "; stop it first, for example with \"skep stop " + service + "\"");
             }
         }
     }

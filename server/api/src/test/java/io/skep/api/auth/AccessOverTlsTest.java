@@ -514,12 +514,11 @@ class AccessOverTlsTest {
         assertThat(request("vera", "GET /skep/why/shop_far", "").body())
                 .contains("pending: no suitable node", "\"Names\":[\"" + seen + "\"],\"More\":1")
                 .doesNotContain(hidden);
-        assertThat(request("root", "GET /skep/why/shop_far", "").body())
-                .contains(seen, hidden, "docker service update");
+        assertThat(request("root", "GET /skep/why/shop_far", "").body()).contains(seen, hidden, "skep service update");
         for (String diagnosis : List.of("GET /skep/why/shop_far", "GET /skep/status")) {
             assertThat(request("vera", diagnosis, "").body())
                     .contains("ask an operator: ")
-                    .doesNotContain("docker service update");
+                    .doesNotContain("skep service update");
         }
         assertThat(request("vera", "GET /skep/why/" + seen, "").body()).doesNotContain("bank");
         assertThat(request("vera", "GET /skep/why/bank_web", "").status()).isEqualTo(404);
@@ -712,6 +711,21 @@ class AccessOverTlsTest {
 
         change(UpdateAccess.newBuilder().setEnabled(false));
         assertThat(checkSelf("vera", "service rm shop_web")).contains("\"admin\"", "\"Allowed\":true");
+    }
+
+    @Test
+    void onlyItsOperatorsStopStartAndRestartAService() throws Exception {
+        for (String verb : List.of("stop", "start", "restart")) {
+            String path = "/skep/services/shop_web/" + verb;
+            assertThat(post("vera", path, "{}").status()).isEqualTo(403);
+            assertThat(post("otto", path.replace("shop", "bank"), "{}").status())
+                    .isEqualTo(404);
+            assertThat(post("otto", path + "?t=-1", "{}").status()).isEqualTo(400);
+            assertThat(post("otto", path, "{}").status()).isEqualTo(200);
+            assertThat(request("root", "GET /skep/access/log?user=otto&tail=1&", "")
+                            .body())
+                    .contains("/" + verb, "shop_web");
+        }
     }
 
     @Test

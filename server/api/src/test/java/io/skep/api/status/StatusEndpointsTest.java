@@ -186,7 +186,7 @@ class StatusEndpointsTest {
         assertThat(get("/skep/status")).contains("'Healthy':true").doesNotContain("Quorum");
 
         node.status = new Status(LocalState.LOCKED, "", "", false, "", List.of());
-        assertThat(get("/skep/status")).contains("'Healthy':false", "'Command':'docker swarm unlock'");
+        assertThat(get("/skep/status")).contains("'Healthy':false", "'Command':'skep swarm unlock'");
     }
 
     /** The calls never return, so asking the nodes one after another would take 100 s. */

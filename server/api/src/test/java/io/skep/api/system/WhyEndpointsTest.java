@@ -60,7 +60,7 @@ class WhyEndpointsTest {
                 .contains("\"Kind\":\"service\"", "\"Name\":\"web\",\"Summary\":\"0/1 tasks running\"")
                 .contains("\"Subjects\":[\"web.1\"],\"More\":0,\"Text\":\"pending: no suitable node\"")
                 .contains("\"Reasons\":[\"constraint node.hostname==board7 not satisfied\"]")
-                .contains("did you mean node.hostname==board1?\",\"Command\":\"docker service update --constraint-rm");
+                .contains("did you mean node.hostname==board1?\",\"Command\":\"skep service update --constraint-rm");
         assertThat(get("/skep/why/web.1"))
                 .contains("\"Kind\":\"task\"", "constraint node.hostname==board7 not satisfied");
         assertThat(get("/skep/why/board1"))

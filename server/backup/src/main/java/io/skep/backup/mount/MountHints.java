@@ -88,7 +88,7 @@ final class MountHints {
     }
 
     Hint copyFromContainer() {
-        return new Hint("save any data at that path with \"docker cp\", and then replace the task", update("--force"));
+        return new Hint("save any data at that path with \"skep cp\", and then replace the task", update("--force"));
     }
 
     private Hint listForBackup(String text, String target) {
@@ -114,7 +114,7 @@ final class MountHints {
     }
 
     private String update(String options) {
-        return "docker service update " + options + " " + name();
+        return "skep service update " + options + " " + name();
     }
 
     private String name() {

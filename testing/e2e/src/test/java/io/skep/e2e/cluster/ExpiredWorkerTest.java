@@ -59,7 +59,7 @@ class ExpiredWorkerTest {
         worker.restart();
 
         Await.until("the worker tells", LabSwarm.SOON, () -> state(worker).startsWith("error"), () -> state(worker));
-        assertThat(state(worker)).contains("expired on", "docker swarm leave", "docker swarm join");
+        assertThat(state(worker)).contains("expired on", "skep swarm leave", "skep swarm join");
         worker.docker("swarm", "leave").expect();
         swarm.join(worker, "worker");
         assertThat(state(worker)).isEqualTo("active");

@@ -259,7 +259,7 @@ class MonitoringTest {
             assertThat(status.out())
                     .contains("Quorum     ok, 1/1 managers reachable", "Nodes      2/3 ready")
                     .contains("CRITICAL  service shop_db: 0/1 tasks running")
-                    .contains("WARNING   node " + worker.name() + ": node is down", "docker node rm " + worker.name());
+                    .contains("WARNING   node " + worker.name() + ": node is down", "skep node rm " + worker.name());
         } finally {
             worker.reconnect();
         }

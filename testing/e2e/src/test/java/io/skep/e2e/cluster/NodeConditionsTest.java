@@ -60,7 +60,7 @@ class NodeConditionsTest {
                         .expectFailure())
                 .contains("No space left");
         Await.until("both conditions are reported", LabSwarm.SOON, () -> hasBoth(why()), this::why);
-        assertThat(why()).contains("2 node conditions need attention", "\n      docker image prune --all\n");
+        assertThat(why()).contains("2 node conditions need attention", "\n      skep node prune\n");
         for (LabHost host : List.of(manager, worker)) {
             String node = host == manager ? "node cond2: " : "";
             assertThat(warnings(host)).contains("WARNING: " + node + OVERLAP, FULL + "; fix: free space");

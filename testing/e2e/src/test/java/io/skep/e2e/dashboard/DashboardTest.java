@@ -193,7 +193,7 @@ class DashboardTest {
         browser.type("x-1");
         browser.awaitText("Enter a whole number");
         browser.fill("Replicas", "3");
-        browser.awaitText("Adds 1 task.", "docker service scale shop_web=3");
+        browser.awaitText("Adds 1 task.", "skep service scale shop_web=3");
         confirm("Scale");
         browser.awaitText("3 of 3 tasks running");
 

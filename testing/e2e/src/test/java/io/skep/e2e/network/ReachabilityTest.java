@@ -193,8 +193,7 @@ class ReachabilityTest {
 
         String ended = container("direct");
         worker.docker("stop", ended).expect();
-        assertThat(worker.docker("start", ended).expectFailure())
-                .contains("its task has ended", "docker service update --force direct");
+        assertThat(worker.docker("start", ended).expectFailure()).contains("its task has ended", "skep restart direct");
         awaitPort(worker, 8091);
 
         Await.untilPrints(() -> manager.skep("status"), "has its main process stopped by a signal");

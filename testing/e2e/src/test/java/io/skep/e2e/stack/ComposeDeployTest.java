@@ -530,7 +530,7 @@ class ComposeDeployTest {
                         "true")
                 .expect();
         assertThat(skep("job", "run", "idle").expectFailure())
-                .contains("job idle is suspended", "docker service scale idle=1");
+                .contains("job idle is suspended", "skep service scale idle=1");
         assertThat(skep("job", "ls").expect())
                 .containsPattern("(?m)^cron_often +@every 15m .*[0-9]:[0-9]{2}")
                 .containsPattern("(?m)^cron_nightly +0 3 \\? \\* \\* .* 03:00")

@@ -63,7 +63,7 @@ const setAvailability = (node, label, availability, preview) => ({
   subject: nodeName(node.ID),
   permission: ADMIN_ONLY,
   preview,
-  command: () => `docker node update --availability ${availability} ${shellQuote(nodeName(node.ID))}`,
+  command: () => `skep node ${availability === 'active' ? 'resume' : availability} ${shellQuote(nodeName(node.ID))}`,
   run: async () => {
     await updateSpec(`nodes/${node.ID}`, (spec) => { spec.Availability = availability; });
     return `The availability of ${nodeName(node.ID)} is now ${availability}.`;
@@ -101,7 +101,7 @@ const remove = (node) => ({
   permission: ADMIN_ONLY,
   destructive: true,
   preview: () => h('p', {}, 'Removes the node from the cluster. To return, it must join again. Volumes that only this node has become unavailable.'),
-  command: () => `docker node rm ${shellQuote(nodeName(node.ID))}`,
+  command: () => `skep node rm ${shellQuote(nodeName(node.ID))}`,
   run: async () => {
     const name = nodeName(node.ID);
     await call('DELETE', `nodes/${node.ID}`);

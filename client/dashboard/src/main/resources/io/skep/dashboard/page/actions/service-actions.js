@@ -1,6 +1,6 @@
 // The actions on services and stacks.
 
-import { call, get, updateSpec } from '../lib/api.js';
+import { call, get, post, updateSpec } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { plural, shellQuote, shortImage } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
@@ -61,7 +61,7 @@ const scale = (service, current) => ({
   fields: [{ name: 'replicas', label: 'Replicas', value: String(current), attributes: { type: 'number', min: 0 } }],
   validate: ({ replicas }) => !/^\d{1,6}$/.test(replicas) && 'Enter a whole number from 0 to 999999.',
   preview: ({ replicas }) => h('p', {}, scalePreview(current, Number(replicas))),
-  command: ({ replicas }) => `docker service scale ${service.Spec.Name}=${replicas}`,
+  command: ({ replicas }) => `skep service scale ${service.Spec.Name}=${replicas}`,
   run: async ({ replicas }) => {
     await updateService(service.ID, (spec) => { spec.Mode = { Replicated: { Replicas: Number(replicas) } }; });
     return `Scaling ${service.Spec.Name} to ${replicas}.`;
@@ -80,7 +80,7 @@ const updateImage = (service) => ({
   preview: ({ image }) => h('p', {}, image === imageOf(service.Spec)
     ? `The service already runs ${image}. The tag is resolved again: if the registry has a newer image, all tasks are updated to it.`
     : `Updates ${taskCount(service)} to ${image}, ${describeUpdatePolicy(service)}.`),
-  command: ({ image }) => `docker service update --image ${shellQuote(image)} ${service.Spec.Name}`,
+  command: ({ image }) => `skep service update --image ${shellQuote(image)} ${service.Spec.Name}`,
   run: async ({ image }) => {
     const pinned = await pinImage(image);
     await updateService(service.ID, (spec) => { spec.TaskTemplate.ContainerSpec = { ...spec.TaskTemplate.ContainerSpec, Image: pinned }; });
@@ -103,7 +103,7 @@ const rollBack = (service) => ({
       replicas !== previousReplicas && h('p', {}, `The number of replicas changes from ${replicas} to ${previousReplicas}.`),
     ];
   },
-  command: () => `docker service rollback ${service.Spec.Name}`,
+  command: () => `skep service rollback ${service.Spec.Name}`,
   run: async () => {
     await updateService(service.ID, () => {}, { rollback: 'previous' });
     return `Rolling back ${service.Spec.Name}.`;
@@ -117,10 +117,38 @@ const rollBack = (service) => ({
 const restart = (service) => ({
   ...describe(service, 'Restart', 'update'),
   preview: () => h('p', {}, `Replaces ${taskCount(service)}, ${describeUpdatePolicy(service)}.`),
-  command: () => `docker service update --force ${service.Spec.Name}`,
+  command: () => `skep restart ${service.Spec.Name}`,
   run: async () => {
     await updateService(service.ID, (spec) => { spec.TaskTemplate.ForceUpdate = (spec.TaskTemplate.ForceUpdate ?? 0) + 1; });
     return `Restarting ${service.Spec.Name}.`;
+  },
+});
+
+/**
+ * @param {Api.Service} service
+ * @returns {Action}
+ */
+const stop = (service) => ({
+  ...describe(service, 'Stop', 'update'),
+  preview: () => h('p', {}, `Stops ${taskCount(service)}. The service keeps its data, and stays stopped until you start it.`),
+  command: () => `skep stop ${service.Spec.Name}`,
+  run: async () => {
+    await post(`skep/services/${service.ID}/stop`, {});
+    return `Stopping ${service.Spec.Name}.`;
+  },
+});
+
+/**
+ * @param {Api.Service} service
+ * @returns {Action}
+ */
+const start = (service) => ({
+  ...describe(service, 'Start', 'update'),
+  preview: () => h('p', {}, 'Starts the service with its current settings.'),
+  command: () => `skep start ${service.Spec.Name}`,
+  run: async () => {
+    await post(`skep/services/${service.ID}/start`, {});
+    return `Starting ${service.Spec.Name}.`;
   },
 });
 
@@ -132,7 +160,7 @@ const remove = (service) => ({
   ...describe(service, 'Remove', 'rm'),
   destructive: true,
   preview: () => h('p', {}, `Stops ${taskCount(service)} and removes the service. Named volumes are kept.`),
-  command: () => `docker service rm ${service.Spec.Name}`,
+  command: () => `skep service rm ${service.Spec.Name}`,
   run: async () => {
     await call('DELETE', `services/${service.ID}`);
     navigate('services');
@@ -145,7 +173,8 @@ export const serviceActions = (service) => [
   service.Spec.Mode.Replicated && scale(service, service.Spec.Mode.Replicated.Replicas ?? 1),
   service.Spec.TaskTemplate.ContainerSpec && updateImage(service),
   service.PreviousSpec && rollBack(service),
-  !isJob(service) && restart(service),
+  !isJob(service) && !service.Stopped && restart(service),
+  service.Stopped ? start(service) : stop(service),
   remove(service),
 ];
 
@@ -163,7 +192,7 @@ export const removeStack = (name, services, followed) => ({
   destructive: true,
   preview: () => h('p', {},
     `Removes ${services.map((service) => service.Spec.Name).sort().join(', ')}, and the stack's networks, secrets and configs. Named volumes are kept.`),
-  command: () => `docker stack rm ${shellQuote(name)}`,
+  command: () => `skep stack rm ${shellQuote(name)}`,
   run: async () => {
     for (const kind of ['services', 'secrets', 'configs', 'networks']) {
       for (const object of await get(kind, { filters: { label: [`${STACK_LABEL}=${name}`] } })) {

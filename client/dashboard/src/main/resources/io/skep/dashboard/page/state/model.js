@@ -140,6 +140,9 @@ export function updateProgress(service) {
 export function serviceStatus(service) {
   const { running, desired } = replicaCounts(service);
   const update = UPDATE_STATES[service.UpdateStatus?.State ?? ''];
+  if (service.Stopped) {
+    return running > 0 ? { label: 'stopping', tone: 'busy' } : { label: 'stopped', tone: 'neutral' };
+  }
   if (isJob(service)) {
     return running > 0 ? { label: 'job running', tone: 'busy' } : { label: 'job', tone: 'neutral' };
   }

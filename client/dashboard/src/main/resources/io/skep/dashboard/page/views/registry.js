@@ -50,7 +50,7 @@ function imageTable({ Images = [], Managers, Port }, { matches, active }) {
     label: 'Images',
     rows: Images.filter((image) => matches(image.Name, image.Digest)).sort((a, b) => compareText(a.Name, b.Name)),
     key: (image) => image.Name + image.Digest,
-    whenEmpty: active ? 'No image matches your search.' : ['No images yet. Push one with ', code(`docker push localhost:${Port}/NAME`), '.'],
+    whenEmpty: active ? 'No image matches your search.' : ['No images yet. Push one with the docker CLI: ', code(`docker push localhost:${Port}/NAME`), '.'],
     columns: [
       { title: 'Image', cell: (image) => image.Name, sortKey: (image) => image.Name },
       { title: 'Digest', style: 'nowrap', cell: (image) => h('code', { title: image.Digest }, image.Digest.slice(7, 19)) },

@@ -1,0 +1,207 @@
+package io.skep.cli.service;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.ApiCommand;
+import io.skep.cli.engine.ApiObjects;
+import io.skep.http.ApiClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep start}, {@code stop} and {@code restart}. */
+public abstract class LifecycleCommand extends ApiCommand {
+    @Mixin
+    private ProjectOptions project = new ProjectOptions();
+
+    @Mixin
+    private TaskWait wait = new TaskWait();
+
+    @Parameters(paramLabel = "SERVICE", description = "Service (default: all of the project's stack)")
+    private List<String> names = new ArrayList<>();
+
+    @Option(names = "--dry-run", description = "Only list the services")
+    private boolean dryRun;
+
+    private LifecycleCommand(CommandContext terminal) {
+        super(terminal);
+    }
+
+    public static CommandLine start(CommandContext terminal) {
+        return new CommandLine(new Start(terminal));
+    }
+
+    public static CommandLine stop(CommandContext terminal) {
+        return new CommandLine(new Stop(terminal));
+    }
+
+    public static CommandLine restart(CommandContext terminal) {
+        return new CommandLine(new Restart(terminal));
+    }
+
+    abstract void change(ApiClient api, List<ServiceTarget> selected, List<ServiceTarget> all)
+            throws IOException, InterruptedException;
+
+    @Override
+    protected final void run(ApiClient api) throws IOException, InterruptedException {
+        ServiceResolver resolver = project.resolver(terminal, api);
+        List<ServiceTarget> selected = resolver.resolveAll(names);
+        for (ServiceTarget target : selected) {
+            if (target.task() != null && target.service().number("Spec", "Mode", "Replicated", "Replicas") != 1) {
+                throw new IOException("this command changes all tasks of a service, not one of them; name the service "
+                        + target.name());
+            }
+        }
+        change(
+                api,
+                selected.stream()
+                        .map(target -> new ServiceTarget(target.service(), null))
+                        .distinct()
+                        .toList(),
+                resolver.services());
+    }
+
+    final boolean isWholeStack() {
+        return names.isEmpty();
+    }
+
+    /** Sends the action for each service in order, and waits for all. */
+    final void apply(ApiClient api, String action, @Nullable Integer timeout, List<ServiceTarget> services)
+            throws IOException, InterruptedException {
+        if (dryRun) {
+            services.forEach(service -> print("Would " + action + " " + service.name()));
+            return;
+        }
+        Set<String> earlier = new HashSet<>();
+        for (ServiceTarget service : services) {
+            earlier.addAll(TaskProgress.taskIds(api, service.name()));
+            api.post(
+                    "/skep" + ApiObjects.path("service", service.name()) + "/" + action
+                            + (timeout == null ? "" : "?t=" + timeout),
+                    Map.of());
+        }
+        List<String> changed = services.stream().map(ServiceTarget::name).toList();
+        if (action.equals("stop")) {
+            wait.await(terminal, changed, "stopping", name -> TaskProgress.ofStop(api, name));
+        } else {
+            wait.await(
+                    terminal,
+                    changed,
+                    action + "ing",
+                    name -> TaskProgress.ofStart(api, name, earlier, action.equals("start")));
+        }
+    }
+
+    @Command(
+            name = "start",
+            description = {
+                "Start stopped services.",
+                "Also starts the stopped services that they depend on, and waits until all run."
+            },
+            footer = "skep start web",
+            mixinStandardHelpOptions = true)
+    static final class Start extends LifecycleCommand {
+        @Option(names = "--wait", description = "Wait until the services run and are healthy, which is the default")
+        private boolean unusedWait;
+
+        Start(CommandContext terminal) {
+            super(terminal);
+        }
+
+        @Override
+        void change(ApiClient api, List<ServiceTarget> selected, List<ServiceTarget> all)
+                throws IOException, InterruptedException {
+            // The leader holds each task until its dependencies are up.
+            apply(
+                    api,
+                    "start",
+                    null,
+                    ServiceOrder.stages(ServiceOrder.withStoppedDependencies(selected, all)).stream()
+                            .flatMap(List::stream)
+                            .toList());
+        }
+    }
+
+    @Command(
+            name = "stop",
+            description = {
+                "Stop services until skep start.",
+                "They keep their data, ports and names, and stay stopped through reboots and deployments."
+            },
+            footer = "skep stop web",
+            mixinStandardHelpOptions = true)
+    static final class Stop extends LifecycleCommand {
+        @Option(
+                names = {"-t", "--timeout"},
+                paramLabel = "SECONDS",
+                description = "Time until a container is killed, on Skep nodes (default: its stop_grace_period)")
+        private @Nullable Integer timeout;
+
+        Stop(CommandContext terminal) {
+            super(terminal);
+        }
+
+        @Override
+        void change(ApiClient api, List<ServiceTarget> selected, List<ServiceTarget> all)
+                throws IOException, InterruptedException {
+            for (ServiceTarget other : all) {
+                if (!selected.contains(other)
+                        && !other.service().flag("Stopped")
+                        && selected.stream().anyMatch(service -> ServiceOrder.joinsNetworkOf(other, service))) {
+                    terminal.err()
+                            .println("WARNING: " + other.name()
+                                    + " cannot run without the service whose network it shares; stop it too: skep stop "
+                                    + other.name());
+                }
+            }
+            for (List<ServiceTarget> stage : ServiceOrder.stages(selected).reversed()) {
+                apply(api, "stop", timeout, stage);
+            }
+        }
+    }
+
+    @Command(
+            name = "restart",
+            description = {
+                "Replace the containers of services, or start stopped ones.",
+                "This is a rolling update that keeps the image and settings. A job runs again only if it is named."
+            },
+            footer = "skep restart web",
+            mixinStandardHelpOptions = true)
+    static final class Restart extends LifecycleCommand {
+        @Option(
+                names = {"-t", "--timeout"},
+                paramLabel = "SECONDS",
+                description = "Time until a container is killed, on Skep nodes (default: its stop_grace_period)")
+        private @Nullable Integer timeout;
+
+        @Option(names = "--no-deps", description = "Do not start stopped dependencies")
+        private boolean noDependencies;
+
+        Restart(CommandContext terminal) {
+            super(terminal);
+        }
+
+        @Override
+        void change(ApiClient api, List<ServiceTarget> selected, List<ServiceTarget> all)
+                throws IOException, InterruptedException {
+            List<ServiceTarget> services = selected.stream()
+                    .filter(each -> !isWholeStack()
+                            || !each.service().has("JobStatus")
+                            || each.service().flag("Stopped"))
+                    .toList();
+            for (List<ServiceTarget> stage : ServiceOrder.stages(
+                    noDependencies ? services : ServiceOrder.withStoppedDependencies(services, all))) {
+                apply(api, "restart", timeout, stage);
+            }
+        }
+    }
+}

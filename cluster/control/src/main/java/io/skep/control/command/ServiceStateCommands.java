@@ -1,0 +1,89 @@
+package io.skep.control.command;
+
+import io.skep.control.job.JobRuns;
+import io.skep.control.job.RunProgress;
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.ChangeServiceState;
+import io.skep.wire.CommandResult;
+import io.skep.wire.JobRun;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import java.time.Instant;
+import java.util.List;
+
+/** Handles the command that stops, starts or restarts a service. The orchestrators then change its tasks. */
+final class ServiceStateCommands {
+    private ServiceStateCommands() {}
+
+    static CommandResult change(Transaction transaction, Instant now, ChangeServiceState request) {
+        Service service = Lookups.require(transaction.state(), Kind.SERVICE, request.getServiceId());
+        Service changed = switch (request.getAction()) {
+            case STOP -> stopped(service, now);
+            case START -> started(transaction.state(), service, now);
+            case RESTART -> service.getStopped() ? started(transaction.state(), service, now) : restarted(service, now);
+            case UNRECOGNIZED -> throw Lookups.invalidArgument();
+        };
+        if (changed.equals(service)) {
+            return CommandResults.of(service);
+        }
+        if (request.hasGracePeriod()) {
+            setGracePeriod(transaction, request);
+        }
+        return CommandResults.of(transaction.put(Kind.SERVICE, changed));
+    }
+
+    private static Service stopped(Service service, Instant now) {
+        Service.Builder stopped = service.toBuilder().setStopped(true);
+        if (JobRuns.inProgress(service.getSchedule()) != null) {
+            JobRuns.finish(stopped, JobRun.State.REPLACED, "", now);
+        }
+        return stopped.build();
+    }
+
+    private static Service started(ClusterState state, Service service, Instant now) {
+        if (!service.getStopped()) {
+            return service;
+        }
+        Service.Builder started = service.toBuilder().clearStopped().setStartedAt(ProtoTimes.timestamp(now));
+        if (TaskStates.isJob(service)
+                && !service.hasSchedule()
+                && RunProgress.of(state, service).state() != JobRun.State.SUCCEEDED) {
+            JobRuns.start(started, null, now);
+        }
+        return started.build();
+    }
+
+    private static Service restarted(Service service, Instant now) {
+        Service.Builder restarted = service.toBuilder();
+        if (!TaskStates.isJob(service)) {
+            // If the restart fails, the failure action must not return to an older version.
+            restarted
+                    .setPreviousSpec(service.getSpec())
+                    .setPreviousSpecVersion(service.getSpecVersion())
+                    .setSpecVersion(service.getMeta().getVersion())
+                    .clearUpdateStatus()
+                    .getSpecBuilder()
+                    .getTaskBuilder()
+                    .setForceUpdate(service.getSpec().getTask().getForceUpdate() + 1);
+        } else if (JobRuns.isActive(service)) {
+            JobRuns.start(restarted, null, now);
+        }
+        return restarted.build();
+    }
+
+    private static void setGracePeriod(Transaction transaction, ChangeServiceState request) {
+        for (Task task : List.copyOf(transaction.state().tasksOfService(request.getServiceId()))) {
+            if (!TaskStates.isTerminal(task) && task.getSpec().hasContainer()) {
+                Task.Builder changed = task.toBuilder();
+                changed.getSpecBuilder().getContainerBuilder().setStopGracePeriod(request.getGracePeriod());
+                transaction.put(Kind.TASK, changed.build());
+            }
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package io.skep.control.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.control.NetworkModeCluster;
+import io.skep.control.TestCluster;
+import io.skep.control.explain.ClusterStatus;
+import io.skep.control.explain.StatusFinding;
+import io.skep.control.model.TaskStates;
+import io.skep.wire.ChangeServiceState;
+import io.skep.wire.ChangeServiceState.Action;
+import io.skep.wire.Command;
+import io.skep.wire.GlobalService;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ReplicatedService;
+import io.skep.wire.RestartPolicy.RestartCondition;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ServiceStateCommandsTest {
+    private final NetworkModeCluster services = new NetworkModeCluster();
+    private final TestCluster cluster = services.cluster;
+
+    private static ServiceSpec.Builder spec(String name) {
+        return NetworkModeCluster.spec(name);
+    }
+
+    private void change(Action action, String name) {
+        services.run(Command.newBuilder()
+                .setChangeServiceState(ChangeServiceState.newBuilder()
+                        .setServiceId(services.service(name).getId())
+                        .setAction(action)));
+        cluster.advance(Duration.ofSeconds(30));
+    }
+
+    private List<Task> running() {
+        return cluster.tasksOf(services.service("web").getId()).stream()
+                .filter(task -> task.getStatus().getState() == TaskState.RUNNING)
+                .toList();
+    }
+
+    private List<StatusFinding> findings() {
+        return new ClusterStatus(cluster.state(), cluster.state(), List.of(), cluster.world.now())
+                .findings().stream()
+                        .filter(finding -> finding.subject()
+                                .id()
+                                .equals(services.service("web").getId()))
+                        .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"replicated, ANY", "replicated, NONE", "global, ANY", "global, NONE", "job, NONE", "scheduled, NONE"})
+    void staysStoppedUntilItIsStarted(String mode, RestartCondition restart) {
+        ServiceSpec.Builder web = spec("web");
+        web.getTaskBuilder().getRestartBuilder().setCondition(restart);
+        switch (mode) {
+            case "replicated" -> web.getReplicatedBuilder().setReplicas(2);
+            case "global" -> web.setGlobal(GlobalService.getDefaultInstance());
+            default -> web.getReplicatedJobBuilder().setTotalCompletions(1);
+        }
+        services.create(
+                mode.equals("scheduled") ? NetworkModeCluster.labelled(web, "io.skep.schedule", "* * * * *") : web);
+        cluster.advance(Duration.ofMinutes(2));
+        int tasks = running().size();
+        String node = running().getFirst().getNodeId();
+        ServiceSpec before = services.service("web").getSpec();
+
+        change(Action.STOP, "web");
+        assertThat(services.service("web").getSpec()).as("no drift").isEqualTo(before);
+        cluster.invariant = state -> assertThat(state.tasks().values()).noneMatch(TaskStates::isDesired);
+        cluster.changeLeader();
+        cluster.setNodeState(node, NodeStatus.State.DOWN);
+        cluster.setNodeState(node, NodeStatus.State.READY);
+        services.update("web", spec -> spec.getAnnotationsBuilder().putLabels("a", "b"));
+        cluster.advance(Duration.ofMinutes(5));
+        assertThat(running()).isEmpty();
+        assertThat(findings()).isEmpty();
+        assertThat(services.why("web")).contains("stopped");
+
+        cluster.invariant = _ -> {};
+        change(Action.START, "web");
+        cluster.advance(Duration.ofMinutes(2));
+        assertThat(running()).hasSize(tasks);
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void stopEndsTheFindingsOfAFailedUpdate() {
+        services.create(spec("web"));
+        cluster.failingImages.add("bad");
+        services.update(
+                "web", spec -> spec.getTaskBuilder().getContainerBuilder().setImage("bad"));
+        cluster.advance(Duration.ofMinutes(1));
+        assertThat(findings()).isNotEmpty();
+
+        change(Action.STOP, "web");
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void startKeepsTheSlotNumbers() {
+        services.create(spec("web").setReplicated(ReplicatedService.newBuilder().setReplicas(2)));
+        cluster.report(cluster.tasks(task -> task.getSlot() == 1).getFirst().getId(), TaskState.FAILED);
+        cluster.scale(services.service("web").getId(), 1);
+        change(Action.STOP, "web");
+        change(Action.START, "web");
+
+        assertThat(running()).extracting(Task::getSlot).containsExactly(2L);
+    }
+
+    @Test
+    void restartDoesNotWaitForAStoppedDependency() {
+        services.create(spec("db"), NetworkModeCluster.labelled(spec("web"), "io.skep.depends-on", "db"));
+        change(Action.STOP, "db");
+        String old = running().getFirst().getId();
+        change(Action.RESTART, "web");
+
+        assertThat(running()).extracting(Task::getId).hasSize(1).doesNotContain(old);
+    }
+}

@@ -77,6 +77,12 @@ final class DeploymentWatch {
         if (awaitEnd().text("Phase").equals("succeeded")
                 && update.text("RestartError").isEmpty()) {
             update.strings("Notes").forEach(progress);
+            if (!update.flag("Plain")) {
+                // A plain deployment has listed the state of each service.
+                update.strings("StoppedServices")
+                        .forEach(name -> progress.accept(
+                                "Service " + name + " is stopped; to start it, run: skep start " + name));
+            }
             return update;
         } else if (!update.flag("Plain")) {
             throw new SafeUpdateFailedException(

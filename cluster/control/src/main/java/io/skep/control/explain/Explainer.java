@@ -189,7 +189,7 @@ public final class Explainer {
         return conditions.size();
     }
 
-    /** Returns the command that shows a node's own view, in the CLI that its host has. */
+    /** Returns the command that shows a node's own view, with the docker CLI only on a Docker Engine. */
     static String localStatusCommand(Node node) {
         return NodeCapabilities.isSkep(node) ? "skep status" : "docker info";
     }

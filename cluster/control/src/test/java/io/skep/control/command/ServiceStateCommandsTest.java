@@ -12,6 +12,7 @@ import io.skep.wire.ChangeServiceState.Action;
 import io.skep.wire.Command;
 import io.skep.wire.GlobalService;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.ReplicatedJob;
 import io.skep.wire.ReplicatedService;
 import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.ServiceSpec;
@@ -55,17 +56,11 @@ class ServiceStateCommandsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"replicated, ANY", "replicated, NONE", "global, ANY", "global, NONE", "job, NONE", "scheduled, NONE"})
+    @CsvSource({"replicated, ANY", "replicated, NONE", "global, ANY", "global, NONE"})
     void staysStoppedUntilItIsStarted(String mode, RestartCondition restart) {
         ServiceSpec.Builder web = spec("web");
         web.getTaskBuilder().getRestartBuilder().setCondition(restart);
-        switch (mode) {
-            case "replicated" -> web.getReplicatedBuilder().setReplicas(2);
-            case "global" -> web.setGlobal(GlobalService.getDefaultInstance());
-            default -> web.getReplicatedJobBuilder().setTotalCompletions(1);
-        }
-        services.create(
-                mode.equals("scheduled") ? NetworkModeCluster.labelled(web, "io.skep.schedule", "* * * * *") : web);
+        services.create(mode.equals("global") ? web.setGlobal(GlobalService.getDefaultInstance()) : web);
         cluster.advance(Duration.ofMinutes(2));
         int tasks = running().size();
         String node = running().getFirst().getNodeId();
@@ -88,6 +83,35 @@ class ServiceStateCommandsTest {
         cluster.advance(Duration.ofMinutes(2));
         assertThat(running()).hasSize(tasks);
         assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void stoppedScheduleStartsNoRunAndMakesUpForNone() {
+        services.create(NetworkModeCluster.labelled(job(), "io.skep.schedule", "0 * * * *"));
+        change(Action.STOP, "web");
+        cluster.advance(Duration.ofMinutes(90));
+        change(Action.START, "web");
+        assertThat(services.service("web").getSchedule().getRunsList()).isEmpty();
+
+        cluster.advance(Duration.ofHours(1));
+        assertThat(services.service("web").getSchedule().getRunsList()).hasSize(1);
+    }
+
+    @Test
+    void startRunsAJobAgainOnlyIfItWasInterrupted() {
+        assertThat(cluster.attempt(NetworkModeCluster.creation(job()))).isTrue();
+        for (Action action : List.of(Action.STOP, Action.START, Action.STOP, Action.START)) {
+            change(action, "web");
+            assertThat(findings()).isEmpty();
+        }
+
+        assertThat(cluster.tasks(_ -> true))
+                .extracting(task -> task.getStatus().getState())
+                .containsExactlyInAnyOrder(TaskState.SHUTDOWN, TaskState.COMPLETE);
+    }
+
+    private static ServiceSpec.Builder job() {
+        return spec("web").setReplicatedJob(ReplicatedJob.newBuilder().setTotalCompletions(1));
     }
 
     @Test

@@ -246,6 +246,13 @@ public final class StackUpdateEndpoints {
     }
 
     private static void write(JsonOut out, ClusterState state, StackUpdate update) {
+        List<String> stopped = StackUpdates.services(state, update.getStack()).stream()
+                .filter(Service::getStopped)
+                .map(DisplayFormat::serviceName)
+                .toList();
+        if (!stopped.isEmpty()) {
+            out.textsOrNull("StoppedServices", stopped);
+        }
         out.text("ID", update.getId());
         out.text("Stack", update.getStack());
         out.number("Number", update.getNumber());

@@ -88,6 +88,8 @@ final class TutorialFaultsTest {
                 .doesNotContain("Password for sudo on oak", "Password for sudo on nas");
         assertThat(hosts.nas().shell("docker ps --format '{{.Names}}'").lines()).contains("photos");
         assertThat(follow(terminal, "## 3.")).contains(TITLE);
+        assertThat(follow(terminal, "### Read the logs")).contains("db_password", "2/2 tasks running");
+        assertThat(follow(terminal, "### Stop and start")).contains("blog_proxy: stopped", "blog_proxy: 2/2 running");
         assertThat(follow(terminal, "## 4."))
                 .contains("restarts blog_proxy.1, blog_proxy.2", "X-Frame-Options: SAMEORIGIN")
                 .doesNotContain("Updating service blog_db");

@@ -13,8 +13,10 @@ import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Authenticates requests that come through the proxy. The daemon verifies passkeys and sessions; this class keeps the
@@ -61,6 +63,14 @@ final class SessionAuthenticator implements BrowserPolicy {
                 case "POST /login/register", "POST /login/passkey" -> {
                     JsonView started = JsonView.read(forward(request));
                     yield withCookie(started.text("Session"), started.number("LifetimeSeconds"));
+                }
+                case "POST /login/self", "POST /login/app" -> {
+                    Map<String, @Nullable Object> body =
+                            new HashMap<>(JsonView.read(ByteBufUtil.getBytes(request.content()))
+                                    .fields());
+                    body.put("Session", token(request));
+                    yield new Login(
+                            new String(daemon().download(post(path, request).withJson(body)), UTF_8), "");
                 }
                 case "POST /login/logout" -> {
                     daemon().send(withSession(path, request));
@@ -109,10 +119,13 @@ final class SessionAuthenticator implements BrowserPolicy {
     }
 
     private static ApiRequest withSession(String path, HttpRequest request) throws ApiStatusException {
-        String token = BrowserRequests.cookies(request, COOKIE)
+        return post(path, request).withJson(Map.of("Session", token(request)));
+    }
+
+    private static String token(HttpRequest request) throws ApiStatusException {
+        return BrowserRequests.cookies(request, COOKIE)
                 .findFirst()
                 .orElseThrow(() -> new ApiStatusException(401, "you are not logged in"));
-        return post(path, request).withJson(Map.of("Session", token));
     }
 
     /** Only the proxy can connect, and it replaces the header with the client's address. */

@@ -17,6 +17,7 @@ import io.skep.common.NodeConditions;
 import io.skep.common.SteadyClock;
 import io.skep.common.files.FileTreeSource;
 import io.skep.control.certificate.ServedCertificates;
+import io.skep.control.login.AppLogins;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.Manager;
@@ -130,6 +131,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                         SettingChecks.Progress.of(floatingAddress().getAddress().equals(wanted.getFloatingAddress())));
         NodeProxy proxy = settings.proxy();
         if (proxy != null) {
+            settingChecks.setLoginCheck(
+                    digest -> proxy.logins().map(AppLogins::digest).equals(Optional.of(digest)));
             settingChecks.setCertificateCheck(digest ->
                     proxy.certificates().map(ServedCertificates::digest).equals(Optional.of(digest)));
             settingChecks.add(

@@ -36,6 +36,7 @@ public final class SettingChecks {
 
     private final List<Check> checks = new CopyOnWriteArrayList<>();
     private volatile Predicate<String> servesCertificates = _ -> true;
+    private volatile Predicate<String> enforcesLogins = _ -> true;
 
     /** Adds the check of a part, which gets the {@linkplain ClusterSetting#extract wanted value}. */
     public void add(ClusterSetting setting, Function<Cluster, Progress> check) {
@@ -45,6 +46,17 @@ public final class SettingChecks {
     /** Sets the check of the proxy's certificates, which are not in the cluster object. It gets their digest. */
     public void setCertificateCheck(Predicate<String> check) {
         servesCertificates = check;
+    }
+
+    /** Sets the check of the sessions and tokens that the proxy admits. It gets their digest. */
+    public void setLoginCheck(Predicate<String> check) {
+        enforcesLogins = check;
+    }
+
+    public Progress loginProgress(String digest) {
+        return enforcesLogins.test(digest)
+                ? Progress.IN_EFFECT
+                : Progress.pending("the node's proxy does not have the current logins yet");
     }
 
     public Progress certificateProgress(String digest) {

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 final class HaproxyApi {
     private static final int TIMEOUT_SECONDS = 20;
     private static final Pattern MAP_FILE = Pattern.compile("(?m)^-?[0-9]+ \\(([^)]+)\\)");
+    private static final Pattern STREAM = Pattern.compile("(?m)^(0x[0-9a-f]+): \\[[^]]*] id=([0-9]+) ");
     private static final Pattern TABLE_VALUE = Pattern.compile(" (\\w+)=(-?[0-9]{1,10})");
 
     /** HAProxy has responded with an error. */
@@ -59,27 +60,53 @@ final class HaproxyApi {
                 .collect(Collectors.toSet());
     }
 
-    /** Replaces the entries of a map atomically, unless it has them already. */
-    void setMap(String map, Map<String, String> entries) throws IOException {
+    /** Returns the handles of the open streams, by their IDs. */
+    Map<String, String> streams() throws IOException {
+        Map<String, String> streams = new HashMap<>();
+        STREAM.matcher(send("show sess all"))
+                .results()
+                .forEach(stream -> streams.put(stream.group(2), stream.group(1)));
+        return streams;
+    }
+
+    /** Closes a stream, unless it has ended. */
+    void closeStream(String handle) throws IOException {
+        var _ = send("shutdown session " + handle);
+    }
+
+    void removeEntry(String map, String key) throws IOException {
+        expectSilence("del map " + map + " " + key);
+    }
+
+    Map<String, String> entries(String map) throws IOException {
         Map<String, String> current = new HashMap<>();
         send("show map " + map)
                 .lines()
                 .map(line -> line.split(" ", 3))
                 .filter(words -> words.length == 3)
                 .forEach(words -> current.put(words[1], words[2]));
-        if (current.equals(entries)) {
+        return current;
+    }
+
+    /** Replaces the entries of a map atomically, unless it has them already. */
+    void setMap(String map, Map<String, String> entries) throws IOException {
+        if (entries(map).equals(entries)) {
             return;
         }
         String prepared = expect("prepare map " + map, "New version created");
         String version = "@" + prepared.substring(prepared.lastIndexOf(' ') + 1) + " " + map;
         StringBuilder batch = new StringBuilder();
+        int bytes = 0;
         for (Map.Entry<String, String> entry : entries.entrySet()) {
             String line = entry.getKey() + " " + entry.getValue() + "\n";
-            if (batch.length() + line.length() > PAYLOAD_MAX) {
+            int length = line.getBytes(StandardCharsets.UTF_8).length;
+            if (bytes + length > PAYLOAD_MAX) {
                 expectSilence("add map " + version + " <<\n" + batch);
                 batch.setLength(0);
+                bytes = 0;
             }
             batch.append(line);
+            bytes += length;
         }
         if (!batch.isEmpty()) {
             expectSilence("add map " + version + " <<\n" + batch);

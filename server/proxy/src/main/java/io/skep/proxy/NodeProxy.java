@@ -11,6 +11,7 @@ import io.skep.network.service.ProxyBackend;
 import io.skep.network.service.ProxyTargets;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.ProxyConfig;
+import io.skep.wire.ProxyLogins;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.ProxyTunnel;
@@ -21,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -157,6 +159,13 @@ public final class NodeProxy implements AutoCloseable {
     /** Returns the certificates of the last configuration that was tried; nothing while a newer one is pending. */
     public Optional<List<ServedCertificate>> certificates() {
         return Optional.ofNullable(attempt).map(last -> last.config().getCertificatesList());
+    }
+
+    /** Returns the logins in effect; nothing while HAProxy may still admit others. */
+    public Optional<ProxyLogins> logins() {
+        return Optional.ofNullable(attempt)
+                .filter(last -> last.failure().isEmpty() || process.pid().isEmpty())
+                .map(last -> last.config().getLogins());
     }
 
     /** Returns the socket to which HAProxy sends webhooks. */
@@ -305,6 +314,7 @@ public final class NodeProxy implements AutoCloseable {
             host = host.withUnusableTls(tlsCheck.unusable(binary.get(), routes, host, problems::add));
             haproxy.apply(binary.get(), ProxyRenderer.render(forThisHost(config, problems::add), backends, host))
                     .forEach((certificate, reason) -> problems.add(ProxyConditions.rejected(certificate, reason)));
+            new LoginStreams(directory).closeRevoked(config, Instant.now());
         }
         return problems;
     }

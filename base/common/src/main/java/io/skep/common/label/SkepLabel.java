@@ -538,6 +538,22 @@ public enum SkepLabel {
             OPERATOR,
             "`sticky`, `strip-path`, `hsts`, `http`, separated by commas",
             "the [options](../guides/https.md#route-options) of the route"),
+    PROXY_LOGIN(
+            "io.skep.proxy.login",
+            List.of(SERVICE),
+            USER,
+            6,
+            OPERATOR,
+            "`all`, `none`, or up to 100 users, separated by commas",
+            "requires a [login](../guides/access-control.md#a-login-in-front-of-apps)"),
+    PROXY_LOGIN_EXEMPT(
+            "io.skep.proxy.login-exempt",
+            List.of(SERVICE),
+            USER,
+            6,
+            OPERATOR,
+            "`lan`, `none`",
+            "the clients that need no login"),
     PROXY_REDIRECT(
             "io.skep.proxy.redirect",
             List.of(SERVICE),

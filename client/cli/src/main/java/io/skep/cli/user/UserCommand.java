@@ -26,6 +26,7 @@ public final class UserCommand implements Runnable {
         return new CommandLine(new UserCommand())
                 .addSubcommand(new UserAddCommand(terminal))
                 .addSubcommand(new UserImportCommand(terminal))
+                .addSubcommand(new UserTokenCommand(terminal))
                 .addSubcommand(new UserListCommand(terminal))
                 .addSubcommand(new UserRemoveCommand(terminal));
     }

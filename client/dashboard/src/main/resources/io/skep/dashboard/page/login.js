@@ -1,13 +1,17 @@
-// The entry point of the login page. The location's fragment is an invitation, or the route to return to.
+// The entry point of the login page. The location's fragment is an invitation, an app's request, or the route to return to.
 
+import { ApiError, login } from './lib/api.js';
 import { byId, h, render } from './lib/dom.js';
 import { capitalize, errorMessage } from './lib/format.js';
 import { createPasskey, logInWithPasskey, readInvitation } from './lib/passkeys.js';
 import { code, notice } from './ui/components.js';
 
 const token = /^#invitation=(.+)/.exec(location.hash)?.[1] ?? '';
+const app = /^#app=([\w.-]+):(\w+):(.*)/.exec(location.hash);
 
-/** @type {{invitation?: Api.Invitation, problem: string, busy: boolean}} */
+/** @typedef {{User: string, Guest: boolean, Apps: string[]}} Self */
+
+/** @type {{invitation?: Api.Invitation, self?: Self, problem: string, busy: boolean}} */
 const state = { problem: '', busy: false };
 
 /**
@@ -31,15 +35,47 @@ async function logIn() {
     throw new Error('This browser does not support passkeys. Open the link in another one.');
   }
   await (state.invitation ? createPasskey(token) : logInWithPasskey());
-  location.replace(`./${token ? '' : location.hash}`);
+  await resume();
+  if (!app && !state.self) {
+    location.replace(`./${token ? '' : location.hash}`);
+  } else if (token) {
+    history.replaceState(null, '', 'login.html');
+  }
 }
+
+/** With a session, returns to the app that asked for it, or shows a guest's apps. */
+async function resume() {
+  /** @type {Self | undefined} */
+  const self = await login('self', {}).catch((error) => {
+    if (!(error instanceof ApiError && error.status === 401)) {
+      throw error;
+    }
+  });
+  update({ self: app || self?.Guest ? self : undefined, invitation: undefined });
+  if (self && app) {
+    location.replace((await login('app', { Host: app[1], State: app[2], Path: app[3] })).URL);
+  }
+}
+
+const logOut = () => login('logout', {}).then(() => location.reload());
+
+/** @param {Self} self */
+const appList = ({ User, Apps }) => [
+  h('h1', {}, `Logged in as ${User}`),
+  state.problem && notice('critical', state.problem),
+  Apps.length
+    ? h('ul', { 'aria-label': 'Your apps' }, Apps.map((url) => h('li', {}, h('a', { href: url }, url.replace('https://', '')))))
+    : h('p', { class: 'quiet' }, 'No apps to list yet.'),
+  h('button', { type: 'button', onclick: () => attempt(logOut) }, 'Log out'),
+];
 
 /** @param {Partial<typeof state>} change */
 function update(change) {
-  const { invitation, problem, busy } = Object.assign(state, change);
-  render(byId('login'), [
-    h('img', { src: 'icon.svg', alt: '', width: 48, height: 48 }),
-    h('h1', {}, invitation ? `Welcome, ${invitation.User}` : 'Log in to Skep'),
+  const { invitation, self, problem, busy } = Object.assign(state, change);
+  const logo = h('img', { src: 'icon.svg', alt: '', width: 48, height: 48 });
+  render(byId('login'), self ? [logo, appList(self)] : [
+    logo,
+    h('h1', {}, invitation ? `Welcome, ${invitation.User}` : `Log in to ${app?.[1] ?? 'Skep'}`),
     h('p', { class: 'quiet' }, invitation
       ? ['You are invited to ', h('b', {}, location.hostname), ` as ${invitation.Role}. A passkey logs you in with your fingerprint, face or PIN.`]
       : location.hostname),
@@ -52,6 +88,4 @@ function update(change) {
 
 addEventListener('hashchange', () => location.reload());
 update({});
-if (token) {
-  attempt(async () => update({ invitation: await readInvitation(token) }));
-}
+attempt(token ? async () => update({ invitation: await readInvitation(token) }) : resume);

@@ -98,7 +98,10 @@ function onKey(event) {
 }
 
 /** On a phone, the menu is one row that scrolls. */
-const revealSection = () => document.querySelector('#sidebar [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
+function revealSection() {
+  const link = document.querySelector('#sidebar [aria-current]');
+  link?.parentElement?.scrollBy(link.getBoundingClientRect().x + (link.clientWidth - innerWidth) / 2, 0);
+}
 
 addEventListener('keydown', onKey);
 addEventListener('hashchange', () => {
@@ -119,5 +122,6 @@ followUsage();
 enableHighlighting();
 onRedraw(draw);
 draw();
+addEventListener('resize', revealSection);
 revealSection();
 setInterval(redraw, TICK_MILLIS);

@@ -99,6 +99,7 @@ public final class ProxyResolver {
         }
         checkReachable(spec);
         int port = ProxyLabels.port(spec);
+        LoginLabels.checkNoBypass(state, spec, proxy, port);
         ServiceSpec.Builder routed = withoutRoutes(spec).toBuilder();
         if (isOnHost(state, spec)) {
             return routed.setProxy(proxy.toBuilder().setHostPort(port)).build();
@@ -213,7 +214,7 @@ public final class ProxyResolver {
             return List.of(noEffect + " while the proxy is off; start it with \"skep proxy up\"");
         }
         return spec.hasProxy()
-                ? List.of()
+                ? LoginLabels.warnings(state, spec)
                 : List.of(noEffect + ", because it was set while the proxy was off; see \"skep proxy status\"");
     }
 }

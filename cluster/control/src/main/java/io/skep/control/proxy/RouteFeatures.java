@@ -56,8 +56,15 @@ public final class RouteFeatures {
 
     /** Returns the routes for a node of level 5. It loses whole names, or a shorter path would get the requests. */
     public static List<ProxyRoute> forOlderNodes(List<ProxyRoute> routes) {
+        // On an app's other names, such a node would pass on a client's Remote-User.
+        Set<String> withLogin = routes.stream()
+                .filter(route ->
+                        route.getOptions().hasLogin() && !route.getServiceId().isEmpty())
+                .map(ProxyRoute::getServiceId)
+                .collect(Collectors.toSet());
         Set<String> withheld = routes.stream()
                 .filter(route -> route.hasOptions()
+                        || withLogin.contains(route.getServiceId())
                         || route.getDirect()
                         || route.getExtraPort()
                         || ProxySyntax.isWildcard(route.getHost()))

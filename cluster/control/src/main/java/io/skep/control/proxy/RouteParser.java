@@ -94,6 +94,7 @@ final class RouteParser {
             }
         }
         BackendTlsParser.parse(values).ifPresent(options::setTls);
+        LoginLabels.parse(values, options.getHttp()).ifPresent(options::setLogin);
         return options.build();
     }
 

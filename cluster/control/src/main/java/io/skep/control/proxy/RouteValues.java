@@ -21,6 +21,8 @@ record RouteValues(Map<String, String> values, Errors errors) {
                     SkepLabel.PROXY_PATH,
                     SkepLabel.PROXY_ACCESS,
                     SkepLabel.PROXY_OPTIONS,
+                    SkepLabel.PROXY_LOGIN,
+                    SkepLabel.PROXY_LOGIN_EXEMPT,
                     SkepLabel.PROXY_REDIRECT,
                     SkepLabel.PROXY_TLS,
                     SkepLabel.PROXY_TLS_NAME)

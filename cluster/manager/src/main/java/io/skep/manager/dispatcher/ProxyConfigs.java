@@ -2,6 +2,7 @@ package io.skep.manager.dispatcher;
 
 import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.isolation.StackIsolation;
+import io.skep.control.login.AppLogins;
 import io.skep.control.login.DashboardBackends;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.HostBackends;
@@ -24,8 +25,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the proxy's configuration once per change, for all sessions of a manager. Thread-safe. */
 final class ProxyConfigs {
-    private static final List<Kind<?>> SOURCES =
-            List.of(Kind.CLUSTER, Kind.NODE, Kind.SERVICE, Kind.SECRET, Kind.PROXY_CERTIFICATE, Kind.STACK_UPDATE);
+    private static final List<Kind<?>> SOURCES = List.of(
+            Kind.CLUSTER,
+            Kind.NODE,
+            Kind.SERVICE,
+            Kind.SECRET,
+            Kind.PROXY_CERTIFICATE,
+            Kind.STACK_UPDATE,
+            Kind.DASHBOARD_LOGIN);
 
     /** The tables that the configuration was built from. They are immutable, and compared by identity. */
     private List<?> tables = List.of();
@@ -60,7 +67,11 @@ final class ProxyConfigs {
         List<ProxyRoute> routes = RouteFeatures.forOlderNodes(all.getRoutesList());
         return routes.size() == all.getRoutesCount()
                 ? all
-                : all.toBuilder().clearRoutes().addAllRoutes(routes).build();
+                : all.toBuilder()
+                        .clearLogins()
+                        .clearRoutes()
+                        .addAllRoutes(routes)
+                        .build();
     }
 
     private static boolean isOnHost(ProxyRouteOrBuilder route) {
@@ -89,6 +100,7 @@ final class ProxyConfigs {
         ProxyConfig.Builder config = ProxyConfig.newBuilder()
                 .setSettings(RouteTable.settings(state))
                 .addAllRoutes(routes.routes())
+                .setLogins(AppLogins.of(state, routes))
                 .addAllCertificates(ServedCertificates.of(state, routes))
                 .setAcmeThumbprint(ServedCertificates.acmeThumbprint(state));
         for (ProxyRoute.Builder route : config.getRoutesBuilderList()) {

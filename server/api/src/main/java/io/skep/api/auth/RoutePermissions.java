@@ -185,6 +185,7 @@ final class RoutePermissions {
                 "GET /skep/access/log",
                 "GET /skep/users",
                 "POST /skep/users",
+                "POST /skep/users/{name}/tokens",
                 "DELETE /skep/users/{name}",
                 "GET /skep/dashboard",
                 "POST /skep/dashboard",

@@ -6,6 +6,7 @@ import io.skep.control.login.DashboardLogins;
 import io.skep.control.login.DashboardSite;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
+import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.DashboardLogin;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param client the browser's address
  */
-public record BrowserSession(ApiCaller caller, String client, DashboardSite site, ByteString tokenHash) {
+public record BrowserSession(ApiCaller caller, String user, String client, DashboardSite site, ByteString tokenHash) {
     /** Returns false once the session has expired or ended. It needs no quorum, and does not block. */
     public boolean isValid(@Nullable ClusterAccess cluster) {
         if (cluster == null) {
@@ -26,6 +27,10 @@ public record BrowserSession(ApiCaller caller, String client, DashboardSite site
         return login != null
                 && site.equals(DashboardSite.of(state))
                 && DashboardLogins.hasSession(login, tokenHash, cluster.now());
+    }
+
+    boolean isGuest() {
+        return caller.getLoginRule().getRole() == AccessRule.Role.NONE;
     }
 
     /** Returns the error for a request without a valid session. */

@@ -28,6 +28,15 @@ final class LoginTokens {
 
     /** The hash covers the dashboard's name, because a service that gets a former name receives its cookies. */
     static ByteString hash(DashboardSite site, String token) {
-        return ByteString.copyFrom(Digests.sha256().digest((site.host() + " " + token).getBytes(UTF_8)));
+        return hash(site.host() + " " + token);
+    }
+
+    /** Returns the hash by which a proxy finds an app's token. */
+    static ByteString appHash(String host, String token) {
+        return hash(token + ":" + host);
+    }
+
+    private static ByteString hash(String text) {
+        return ByteString.copyFrom(Digests.sha256().digest(text.getBytes(UTF_8)));
     }
 }

@@ -8,15 +8,18 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.common.network.ProxySyntax;
+import io.skep.control.login.AppLogins;
 import io.skep.control.login.DashboardLogins;
 import io.skep.control.login.DashboardSite;
 import io.skep.control.model.CommandException;
+import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
-import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.UpdateDashboardLogins;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -66,7 +69,7 @@ public final class SessionEndpoints {
         Router router = new Router();
         router.add("POST", "/login/attach", call -> {
             BrowserSession session = session(call);
-            if (session.caller().getLoginRule().getRole() == AccessRule.Role.NONE) {
+            if (session.isGuest()) {
                 // The page then goes to the login, which lists the guest's apps.
                 throw new ApiException(401, "guests have no access to the dashboard");
             }
@@ -74,6 +77,8 @@ public final class SessionEndpoints {
             return Reply.empty(200);
         });
         router.add("POST", "/login/logout", this::logOut);
+        router.add("POST", "/login/self", this::self);
+        router.add("POST", "/login/app", this::openApp);
         addLimited(router, CHALLENGE, this::challenge);
         addLimited(router, "/login/register", this::register);
         addLimited(router, "/login/passkey", this::logIn);
@@ -130,7 +135,8 @@ public final class SessionEndpoints {
         DashboardLogin login = DashboardLogins.bySession(cluster.localState(), hash, cluster.now())
                 .or(() -> DashboardLogins.bySession(cluster.read(), hash, cluster.now()))
                 .orElseThrow(BrowserSession::missing);
-        return new BrowserSession(DashboardLogins.caller(login), client(call).getHostAddress(), site, hash);
+        return new BrowserSession(
+                DashboardLogins.caller(login), login.getUser(), client(call).getHostAddress(), site, hash);
     }
 
     private Reply challenge(Attempt attempt) {
@@ -188,6 +194,28 @@ public final class SessionEndpoints {
             out.text("Session", token);
             out.number("LifetimeSeconds", login.getSessionLifetime().getSeconds());
         }));
+    }
+
+    /** Describes a session's user, with the apps that admit them. */
+    private Reply self(Call call) {
+        BrowserSession session = session(call);
+        RouteTable routes = RouteTable.of(clusterProvider.cluster().localState());
+        List<String> apps = routes.routes().stream()
+                .filter(route -> AppLogins.admits(route, session.user()) && ProxySyntax.isHost(route.getHost()))
+                .map(routes::url)
+                .toList();
+        return Reply.json(JsonOut.object(out -> {
+            out.text("User", session.user());
+            out.flag("Guest", session.isGuest());
+            out.texts("Apps", apps);
+        }));
+    }
+
+    private Reply openApp(Call call) {
+        BrowserSession session = session(call);
+        ClusterAccess cluster = clusterProvider.cluster();
+        String url = AppHandoff.url(cluster.localState(), session, call.json(), cluster.now());
+        return Reply.json(JsonOut.object(out -> out.text("URL", url)));
     }
 
     private Reply logOut(Call call) {

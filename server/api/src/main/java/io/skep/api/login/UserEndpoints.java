@@ -1,6 +1,7 @@
 package io.skep.api.login;
 
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.Call;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
@@ -8,9 +9,14 @@ import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
 import io.skep.api.json.RoleJson;
 import io.skep.control.login.UserCredential;
+import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.wire.AccessRule;
+import io.skep.wire.AppToken;
+import io.skep.wire.DashboardLogin;
 import io.skep.wire.UpdateAccess;
+import io.skep.wire.UpdateDashboardLogins;
+import java.util.Locale;
 
 /** {@code /skep/users}: people, with their certificates, passkeys and tokens. A Skep extension. */
 public final class UserEndpoints {
@@ -25,6 +31,7 @@ public final class UserEndpoints {
     public void addTo(Router router) {
         router.add("GET", PATH, _ -> list());
         router.add("POST", PATH, call -> add(call.json()));
+        router.add("POST", PATH + "/{name}/tokens", this::addToken);
         router.add(
                 "DELETE",
                 PATH + "/{name}",
@@ -51,6 +58,24 @@ public final class UserEndpoints {
                                 .setRole(RoleJson.read(in.text("Role")))
                                 .addAllStacks(in.texts("Stacks"))
                                 .addAllAllowed(in.texts("Allowed")))));
+    }
+
+    private Reply addToken(Call call) {
+        String user = call.path("name");
+        String host = call.json().text("Host").toLowerCase(Locale.ROOT);
+        var _ = AppHandoff.routeFor(RouteTable.of(clusterProvider.cluster().read()), host, user);
+        String token = LoginTokens.next();
+        DashboardLogin login = DashboardLogin.newBuilder()
+                .setId(LoginTokens.nextLoginId())
+                .setUser(user)
+                .setAppToken(AppToken.newBuilder().setHost(host).setHash(LoginTokens.appHash(host, token)))
+                .build();
+        clusterProvider.execute(command -> command.setUpdateDashboardLogins(
+                UpdateDashboardLogins.newBuilder().setAddToken(login)));
+        return Reply.json(201, JsonOut.object(out -> {
+            out.text("ID", login.getId());
+            out.text("Token", token);
+        }));
     }
 
     private Reply change(UpdateAccess.Builder change) {

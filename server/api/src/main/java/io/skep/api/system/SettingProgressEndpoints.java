@@ -13,6 +13,7 @@ import io.skep.api.json.EnumNames;
 import io.skep.common.JsonView;
 import io.skep.control.certificate.CertificateWait;
 import io.skep.control.certificate.ServedCertificates;
+import io.skep.control.login.AppLogins;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.RouteTable;
@@ -73,8 +74,12 @@ public final class SettingProgressEndpoints {
     public static Router forManagers(SettingChecks checks) {
         Router router = new Router();
         router.add("POST", PATH + "{setting}", call -> {
-            Progress progress =
-                    ownProgress(checks, setting(call), Cluster.parseFrom(call.body()), call.query("certificates"));
+            Progress progress = ownProgress(
+                    checks,
+                    setting(call),
+                    Cluster.parseFrom(call.body()),
+                    call.query("certificates"),
+                    call.query("logins"));
             return Reply.json(JsonOut.object(out -> {
                 out.flag("Finished", progress.finished());
                 out.text("Reason", progress.reason());
@@ -85,8 +90,11 @@ public final class SettingProgressEndpoints {
 
     /** @param certificates the digest of the certificates that the node should serve; empty if they do not matter */
     private static Progress ownProgress(
-            SettingChecks checks, ClusterSetting setting, Cluster wanted, String certificates) {
+            SettingChecks checks, ClusterSetting setting, Cluster wanted, String certificates, String logins) {
         Progress progress = checks.progress(setting, wanted);
+        if (progress.equals(Progress.IN_EFFECT) && !logins.isEmpty()) {
+            return checks.loginProgress(logins);
+        }
         return progress.equals(Progress.IN_EFFECT) && !certificates.isEmpty()
                 ? checks.certificateProgress(certificates)
                 : progress;
@@ -158,9 +166,10 @@ public final class SettingProgressEndpoints {
         String certificates = setting == ClusterSetting.PROXY
                 ? ServedCertificates.digest(ServedCertificates.of(state, RouteTable.of(state)))
                 : "";
+        String logins = setting == ClusterSetting.ACCESS ? AppLogins.expectedDigest(state) : "";
         // A node call fails while this manager's own agent reconnects.
         if (nodeId.equals(self.status().nodeId())) {
-            return ownProgress(self.settingChecks(), setting, wanted, certificates);
+            return ownProgress(self.settingChecks(), setting, wanted, certificates, logins);
         }
         Node node = state.nodes().get(nodeId);
         if (node == null || (node.hasDescription() && !NodeCapabilities.isSkep(node))) {
@@ -175,7 +184,7 @@ public final class SettingProgressEndpoints {
         return ask(
                 cluster,
                 node,
-                PATH + EnumNames.lower(setting) + "?certificates=" + certificates,
+                PATH + EnumNames.lower(setting) + "?certificates=" + certificates + "&logins=" + logins,
                 wanted.toByteString());
     }
 

@@ -144,6 +144,12 @@ final class Browser implements AutoCloseable {
                         true));
     }
 
+    /** Returns a cookie of the current page as {@code NAME=VALUE}, even if scripts cannot read it. */
+    String cookie(String name) {
+        return name + "="
+                + ((Map<?, ?>) Objects.requireNonNull(send("GET", session + "/cookie/" + name, Map.of()))).get("value");
+    }
+
     void open(String url) {
         send("POST", session + "/url", Map.of("url", url));
     }

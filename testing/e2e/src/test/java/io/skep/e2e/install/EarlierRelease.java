@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A release that the upgrade tests start from. */
-enum EarlierRelease {
+public enum EarlierRelease {
     V0_1_0_LEVEL_2("dc20863"),
     V0_3_0("aaa6facf");
 
@@ -18,7 +18,7 @@ enum EarlierRelease {
     }
 
     /** Builds the release unless it is built already, and returns its source tree. */
-    Path build() {
+    public Path build() {
         Path tree = Path.of(System.getProperty("skep.newer.docker")).resolveSibling("skep-" + commit);
         Shell.run(
                         Duration.ofMinutes(15),

@@ -48,7 +48,7 @@ let leaving = false;
 
 /** Navigates only once, because each further failed request would restart the navigation. */
 function showLogin() {
-  if (!leaving) {
+  if (!leaving && !location.pathname.endsWith('/login.html')) {
     leaving = true;
     location.replace(`login.html${location.hash}`);
   }
@@ -140,7 +140,7 @@ export async function updateSpec(path, change, parameters) {
 export const compose = async (operation, request) => (await send('POST', `compose/${operation}`, request)).json();
 
 /**
- * @param {'challenge' | 'register' | 'passkey' | 'logout'} step
+ * @param {'challenge' | 'register' | 'passkey' | 'logout' | 'self' | 'app'} step
  * @param {object} request
  * @returns {Promise<any>}
  */

@@ -90,7 +90,7 @@ const describe = ({ ID, Type, Roles, Scope }) =>
 /** @param {Credential} credential */
 function invitationCard({ ID, User, Type }) {
   const created = Type === 'invitation' && links.get(ID);
-  return created && card(`Invitation for ${User}`, h('div', { class: 'prose' },
+  return created && card(`Invitation for ${User}`, h('div', { class: 'prose invitation' },
     h('p', {}, 'Send this link privately. It works once, for anyone who has it, and expires in an hour.'),
     commandLine(created.URL),
     created.RootURL && h('p', {}, 'On a new device, first open ', code(created.RootURL), ' and install the root certificate (SHA-256 ', code(created.RootFingerprint), ').')));

@@ -1,0 +1,54 @@
+package io.skep.cli.user;
+
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.common.JsonView;
+import io.skep.http.ApiRequest;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep user token}: creates a token for one app. */
+@Command(
+        name = "token",
+        description = "Print a header with which a phone app or a script passes the login of one name.",
+        footer = "skep user token anna photos.home",
+        mixinStandardHelpOptions = true)
+final class UserTokenCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
+    @Parameters(index = "0", paramLabel = "USER", description = "Name of the user")
+    private String user = "";
+
+    @Parameters(index = "1", paramLabel = "NAME", description = "The app's HTTPS name")
+    private String host = "";
+
+    UserTokenCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        JsonView token =
+                daemon.api().post(UserCommand.PATH + "/" + ApiRequest.encode(user) + "/tokens", Map.of("Host", host));
+        daemon.awaitApplied("access");
+        if (format.isJson()) {
+            terminal.printJson(token);
+        } else {
+            terminal.out().println("Skep-Token: " + token.text("Token"));
+            terminal.err().println("This header is shown only once. To revoke it: skep user rm " + token.text("ID"));
+        }
+        return CommandLine.ExitCode.OK;
+    }
+}

@@ -1,0 +1,132 @@
+package io.skep.control.proxy;
+
+import io.skep.common.label.SkepLabel;
+import io.skep.common.network.ProxySyntax;
+import io.skep.common.network.UserNames;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Lookups;
+import io.skep.store.ClusterState;
+import io.skep.wire.Network;
+import io.skep.wire.NetworkAttachmentConfig;
+import io.skep.wire.NetworkSpec;
+import io.skep.wire.PortConfig;
+import io.skep.wire.ProxyRule;
+import io.skep.wire.ProxySettings;
+import io.skep.wire.ProxySpec;
+import io.skep.wire.RouteLogin;
+import io.skep.wire.ServiceSpec;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/** Validates the labels that put a login in front of a route. */
+final class LoginLabels {
+    private static final int USERS_MAX = 100;
+    private static final Set<String> KEYWORDS = Set.of("all", "none");
+    /** As names, these would admit nobody, and the owner would not see why. */
+    private static final Set<String> BOOLEANS = Set.of("true", "false", "yes", "no", "on", "off");
+    /** The drivers of the networks on which LAN clients reach a task. */
+    private static final Set<String> LAN_DRIVERS = Set.of("macvlan", "ipvlan");
+
+    private LoginLabels() {}
+
+    /** An empty value is invalid, because an unset variable in a Compose file must not open an app. */
+    static Optional<RouteLogin> parse(RouteValues values, boolean plainHttp) {
+        boolean exemptLan =
+                switch (values.get(SkepLabel.PROXY_LOGIN_EXEMPT).strip().toLowerCase(Locale.ROOT)) {
+                    case "", "none" -> false;
+                    case "lan" -> true;
+                    default -> throw values.invalid(SkepLabel.PROXY_LOGIN_EXEMPT, "expected lan or none");
+                };
+        if (!values.has(SkepLabel.PROXY_LOGIN)) {
+            if (exemptLan) {
+                throw values.invalid(
+                        SkepLabel.PROXY_LOGIN_EXEMPT, "the route has no login; also set login to all, or to users");
+            }
+            return Optional.empty();
+        }
+        String keyword = values.get(SkepLabel.PROXY_LOGIN).strip().toLowerCase(Locale.ROOT);
+        if (keyword.equals("none")) {
+            return Optional.empty();
+        }
+        if (plainHttp && !exemptLan) {
+            throw values.invalid(
+                    SkepLabel.PROXY_LOGIN, "a login needs HTTPS; remove the option http, or set login-exempt to lan");
+        }
+        return Optional.of(RouteLogin.newBuilder()
+                .setExemptLan(exemptLan)
+                .addAllUsers(keyword.equals("all") ? List.of() : users(values))
+                .build());
+    }
+
+    private static List<String> users(RouteValues values) {
+        List<String> users =
+                values.words(SkepLabel.PROXY_LOGIN).stream().distinct().sorted().toList();
+        if (users.isEmpty() || users.size() > USERS_MAX || !users.stream().allMatch(LoginLabels::isUser)) {
+            throw values.invalid(
+                    SkepLabel.PROXY_LOGIN, "expected all, none, or up to " + USERS_MAX + " comma-separated user names");
+        }
+        return users;
+    }
+
+    private static boolean isUser(String word) {
+        String lower = word.toLowerCase(Locale.ROOT);
+        return UserNames.isValid(word) && !KEYWORDS.contains(lower) && !BOOLEANS.contains(lower);
+    }
+
+    /** Rejects a service whose clients could reach a port with a login without the proxy. */
+    static void checkNoBypass(ClusterState state, ServiceSpec spec, ProxySpec proxy, int mainPort) {
+        List<Integer> ports = ProxyRules.of(proxy).stream()
+                .filter(rule -> rule.getOptions().hasLogin())
+                .map(rule -> rule.getPort() == 0 ? mainPort : rule.getPort())
+                .toList();
+        if (ports.isEmpty()) {
+            return;
+        }
+        for (PortConfig port : ProxyLabels.tcpPorts(spec).toList()) {
+            if (ports.contains(port.getTargetPort())) {
+                throw bypass(
+                        "publishing port " + port.getTargetPort(),
+                        "remove that port, and name it in the label " + SkepLabel.PROXY_PORT.key());
+            }
+        }
+        for (NetworkAttachmentConfig config : Lookups.networksOf(spec)) {
+            Network network = Lookups.network(state, config.getTarget());
+            NetworkSpec attached = network == null ? NetworkSpec.getDefaultInstance() : network.getSpec();
+            String name = attached.getAnnotations().getName();
+            if (name.equals("host")
+                    || LAN_DRIVERS.contains(attached.getDriverConfig().getName())) {
+                throw bypass("the network " + name, "use an overlay network, or the app's own login");
+            }
+        }
+    }
+
+    private static CommandException bypass(String cause, String fix) {
+        return new CommandException(
+                Code.INVALID_ARGUMENT,
+                "conflicting options: the label " + SkepLabel.PROXY_LOGIN.key() + " and " + cause
+                        + ", by which clients would bypass the login; " + fix);
+    }
+
+    /** Returns a warning if some of a service's clients cannot reach the login page. */
+    static List<String> warnings(ClusterState state, ServiceSpec spec) {
+        List<ProxyRule> rules = ProxyRules.of(spec).stream()
+                .filter(rule -> rule.getOptions().hasLogin())
+                .toList();
+        ProxySettings settings = RouteTable.settings(state);
+        if (!rules.isEmpty() && settings.getDashboardHost().isEmpty()) {
+            return List.of("nobody can log in to this service until you run \"skep dashboard up NAME\"");
+        }
+        boolean isPublic = rules.stream()
+                .anyMatch(rule -> rule.getClients() == ProxySpec.Clients.PUBLIC
+                        || (rule.getClients() == ProxySpec.Clients.BY_NAME
+                                && !rule.getHostsList().stream()
+                                        .allMatch(host -> ProxySyntax.isUnder(host, settings.getLanDomain()))));
+        return isPublic && !settings.getDashboardPublic()
+                ? List.of(
+                        "only LAN clients can log in to this service; for others, run \"skep dashboard up NAME --public\"")
+                : List.of();
+    }
+}

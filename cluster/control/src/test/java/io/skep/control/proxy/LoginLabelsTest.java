@@ -1,0 +1,104 @@
+package io.skep.control.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestLeader;
+import io.skep.store.Kind;
+import io.skep.wire.Command;
+import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.Network;
+import io.skep.wire.PortConfig;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateProxy;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Creates services with the login's labels. */
+final class LoginLabelsTest {
+    private final TestLeader leader = new TestLeader(ControlFixtures.world(), ControlFixtures.ids(1));
+
+    @BeforeEach
+    void startProxy() {
+        Network.Builder ingress = ControlFixtures.network("ingress");
+        ingress.getSpecBuilder().setIngress(true);
+        leader.change(transaction -> transaction.put(Kind.NETWORK, ingress.build()));
+        leader.run(Command.newBuilder()
+                .setUpdateProxy(UpdateProxy.newBuilder().setEnabled(true).setLanDomain("home")));
+    }
+
+    @Test
+    void namedRoutesInheritTheLoginAndOlderNodesGetNone() {
+        ServiceSpec spec = create(spec("login=ben, anna", "b.host=b.home", "c.host=c.home", "c.login=None"));
+        List<ProxyRoute> routes = RouteTable.of(leader.state()).routes();
+        assertThat(routes)
+                .map(route -> String.join("+", route.getOptions().getLogin().getUsersList()))
+                .containsExactly("anna+ben", "anna+ben", "");
+        assertThat(routes.getLast().hasOptions()).isFalse();
+        assertThat(RouteFeatures.forOlderNodes(routes)).isEmpty();
+        assertThat(LoginLabels.warnings(leader.state(), spec))
+                .singleElement()
+                .asString()
+                .contains("skep dashboard up");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "login=",
+                "login=true",
+                "login=all,anna",
+                "login=*",
+                "login=:lan",
+                "login-exempt=lan",
+                "login=all|login-exempt=all",
+                "login=all|options=http"
+            })
+    void rejectsInvalidLabels(String labels) {
+        assertThatThrownBy(() -> create(spec(labels.split("\\|", -1))))
+                .hasMessageContaining("label io.skep.proxy.login");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"INGRESS", "HOST"})
+    void rejectsPublishingAPortThatHasALogin(PortConfig.PublishMode mode) {
+        ServiceSpec.Builder spec = spec("admin.host=b.home", "admin.port=81", "admin.login=all");
+        PortConfig.Builder port =
+                spec.getEndpointBuilder().addPortsBuilder().setPublishMode(mode).setTargetPort(81);
+        assertThatThrownBy(() -> create(spec)).hasMessageContaining("publishing port 81");
+        port.setTargetPort(22);
+        assertThat(create(spec).hasProxy()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"host", "macvlan", "ipvlan"})
+    void rejectsNetworksOnTheLan(String driver) {
+        Network.Builder network = ControlFixtures.network(driver);
+        network.getSpecBuilder().getDriverConfigBuilder().setName(driver);
+        leader.change(transaction -> transaction.put(Kind.NETWORK, network.build()));
+        ServiceSpec.Builder spec = spec("login=all");
+        spec.getTaskBuilder().addNetworksBuilder().setTarget(network.getId());
+        assertThatThrownBy(() -> create(spec)).hasMessageContaining("would bypass the login");
+    }
+
+    private static ServiceSpec.Builder spec(String... labels) {
+        ServiceSpec.Builder spec = ControlFixtures.spec("web", 1);
+        Stream.concat(Stream.of("host=a.home", "port=80"), Stream.of(labels))
+                .map(label -> label.split("=", 2))
+                .forEach(label -> spec.getAnnotationsBuilder().putLabels(ProxyLabels.PREFIX + label[0], label[1]));
+        return spec;
+    }
+
+    private ServiceSpec create(ServiceSpec.Builder spec) {
+        leader.run(Command.newBuilder()
+                .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
+        return Objects.requireNonNull(leader.state().services().byName("web")).getSpec();
+    }
+}

@@ -1,0 +1,227 @@
+package io.skep.proxy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.Digests;
+import io.skep.linux.SearchPath;
+import io.skep.wire.ProxyConfig;
+import io.skep.wire.ProxyOptions;
+import io.skep.wire.RouteLogin;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the login's rules in real HAProxy. {@code -Dskep.haproxy=PATH} selects another version. */
+@Tag("privileged")
+class LoginRendererTest {
+    /** The routes have no servers. */
+    private static final String ADMITTED = "the service is down";
+
+    private static final ByteString KEY = ByteString.copyFromUtf8("k".repeat(32));
+    private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+    private final long now = Instant.now().getEpochSecond();
+    private final ProxyConfig.Builder config = ProxyConfig.newBuilder();
+    private final HaproxyProcess process;
+    private final Haproxy haproxy;
+
+    LoginRendererTest(@TempDir Path directory) {
+        process = new HaproxyProcess(directory);
+        haproxy = new Haproxy(directory, process);
+    }
+
+    @BeforeEach
+    void start() throws Exception {
+        try (ServerSocket one = new ServerSocket(0);
+                ServerSocket other = new ServerSocket(0)) {
+            config.getSettingsBuilder().setHttpPort(one.getLocalPort()).setHttpsPort(other.getLocalPort());
+        }
+        RootCertificateAuthority any = RootCertificateAuthority.create(Instant.now());
+        config.addCertificatesBuilder()
+                .addNames("*.apps.home")
+                .setChainPem(any.certificatePem().toStringUtf8())
+                .setKeyPem(any.keyPem().toStringUtf8());
+        route("*", "").setLogin(RouteLogin.getDefaultInstance());
+        route("blog", "").clearLogin();
+        route("blog", "/my/admin").setLogin(RouteLogin.newBuilder().addUsers("zoë"));
+        route("tv", "").setLogin(RouteLogin.newBuilder().setExemptLan(true));
+        session("a1", "anna", now + 3600);
+        session("b2", "zoë", now + 3600);
+        session("c3", "anna", now - 1);
+        config.getLoginsBuilder().setDashboardOrigin("https://skep.home");
+        apply();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        process.stop();
+    }
+
+    @Test
+    void aCookieNeedsALiveSessionItsNameAndAListedUser() throws Exception {
+        assertThat(curl("a", "/", cookie("a1", "a"))).contains(ADMITTED);
+        assertThat(curl("A", "/", cookie("a1", "a"))).contains(ADMITTED);
+        assertThat(curl("blog", "/my/admin", cookie("b2", "blog"))).contains(ADMITTED);
+        assertThat(curl("blog", "/my/admin", cookie("a1", "blog"))).contains("anna may not use");
+        for (String wrong : List.of(
+                cookie("a1", "b"),
+                cookie("c3", "a"),
+                cookie("d4", "a"),
+                "-b__Host-skep-app=a1",
+                "-b__Host-skep-app=a1.",
+                "-b__Host-skep-app=",
+                "-HSkep-Token: a1",
+                "-HSkep-Token;",
+                "-HRemote-User: anna",
+                "-XOPTIONS")) {
+            assertThat(curl("a", "/", wrong)).as(wrong).startsWith("HTTP/2 401");
+        }
+        assertThat(curl("a", "/", cookie("a1", "a"), "-XPOST", "-HSec-Fetch-Site: same-site"))
+                .contains("from other sites");
+        assertThat(curl("a", "/", cookie("a1", "a"), "-XPOST", "-HSec-Fetch-Site: same-origin"))
+                .contains(ADMITTED);
+    }
+
+    @Test
+    void otherSpellingsOfAPathDoNotTakeTheOpenRoute() throws Exception {
+        for (String path : List.of(
+                "/my/ADMIN",
+                "//my/admin",
+                "/my//admin/x",
+                "/my/%61dmin",
+                "/my/%2561dmin",
+                "/my%2Fadmin",
+                "/my\\admin",
+                "/my%5cadmin",
+                "/./my/././admin",
+                "/my;a/admin;b",
+                "/my/;/admin",
+                "/my/admin%00",
+                "/my/admin%20",
+                "/my/admin.",
+                "/my/admin%3f",
+                "/my/%61dmin/%",
+                "/x/%252e%252e/my/admin")) {
+            assertThat(curl("blog", path)).as(path).startsWith("HTTP/2 400");
+        }
+        assertThat(curl("blog", "/my/admin?x")).startsWith("HTTP/2 401");
+        for (String path : List.of(
+                "/", "/my/administrator", "/My/Page", "/100%25", "/my/.admin", "/caf%C3%A9", "/a%20b?/my/admin")) {
+            assertThat(curl("blog", path)).as(path).contains(ADMITTED);
+        }
+    }
+
+    @Test
+    void aCodeWorksOnlyInTimeAtItsNameAndInItsBrowser() throws Exception {
+        String browser = "-b__Host-skep-state=mine";
+        assertThat(curl("a", "/x?y", browser, "-HAccept: text/html"))
+                .contains("location: https://skep.home/login.html#app=a.apps.home:" + state() + ":/x?y");
+        String valid = code("a1", now + 300);
+        assertThat(curl("a", valid + "%2Fx%3Fy%3D%2520", browser))
+                .contains(
+                        "location: https://a.apps.home/x?y=%20",
+                        cookie("a1", "a").substring(2), "HttpOnly");
+        assertThat(List.of(
+                        curl("a", valid + "/"),
+                        curl("a", valid + "/", "-b__Host-skep-state=other"),
+                        curl("b", valid + "/", browser),
+                        curl("a", code("a1", now - 1) + "/", browser),
+                        curl("a", valid + ".example.org", browser),
+                        curl("a", valid + "/%0d%0aX:y", browser),
+                        curl("a", valid + "/%0a", browser),
+                        curl("a", valid + "/%00%0aX:y", browser),
+                        curl("a", "/.skep-login?to=/&code=a1." + (now + 300), browser)))
+                .allSatisfy(response -> assertThat(response).startsWith("HTTP/2 403"));
+        assertThat(curl("a", code("d4", now + 300) + "/", browser))
+                .as("a session that has not arrived yet")
+                .contains("refresh: 1")
+                .doesNotContain("set-cookie");
+    }
+
+    @Test
+    void onlyLanClientsOfAnExemptRouteNeedNoLogin() throws Exception {
+        assertThat(curl("tv", "/")).startsWith("HTTP/2 401");
+        config.getSettingsBuilder().addLanSubnets("127.0.0.0/8");
+        config.clearLogins();
+        apply();
+        assertThat(curl("tv", "/")).contains(ADMITTED);
+        assertThat(curl("a", "/", "-HAccept: text/html")).contains("skep dashboard up");
+    }
+
+    private void apply() throws Exception {
+        String binary =
+                SearchPath.find(System.getProperty("skep.haproxy", "haproxy")).orElseThrow();
+        assertThat(haproxy.apply(binary, ProxyRenderer.render(config.build(), Map.of(), ProxyHost.read(List.of()))))
+                .isEmpty();
+    }
+
+    private ProxyOptions.Builder route(String app, String path) {
+        return config.addRoutesBuilder()
+                .setHost(app + ".apps.home")
+                .setPath(path)
+                .setDashboard(true)
+                .getOptionsBuilder();
+    }
+
+    private void session(String id, String user, long expiry) {
+        config.getLoginsBuilder()
+                .addSessionsBuilder()
+                .setId(id)
+                .setUser(user)
+                .setKey(KEY)
+                .getExpiresAtBuilder()
+                .setSeconds(expiry);
+    }
+
+    private static String cookie(String session, String app) throws Exception {
+        return "-b__Host-skep-app=" + session + "." + sign("cookie:" + app + ".apps.home");
+    }
+
+    private static String state() {
+        return HEX.formatHex(Digests.sha256().digest("mine".getBytes(UTF_8)));
+    }
+
+    private static String code(String session, long expiry) throws Exception {
+        return "/.skep-login?code=" + session + "." + expiry + "." + sign("code:a.apps.home:" + expiry + ":" + state())
+                + "&to=";
+    }
+
+    private static String sign(String message) throws Exception {
+        Mac mac = Mac.getInstance("HmacSHA256");
+        mac.init(new SecretKeySpec(KEY.toByteArray(), "HmacSHA256"));
+        return HEX.formatHex(mac.doFinal(message.getBytes(UTF_8)));
+    }
+
+    private String curl(String app, String path, String... options) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                "curl",
+                "-sik",
+                "-m30",
+                "--noproxy",
+                "*",
+                "--path-as-is",
+                "--connect-to",
+                "::127.0.0.1:" + config.getSettings().getHttpsPort(),
+                "https://" + app + ".apps.home" + path));
+        command.addAll(List.of(options));
+        try (InputStream out = new ProcessBuilder(command).start().getInputStream()) {
+            return new String(out.readAllBytes(), UTF_8);
+        }
+    }
+}

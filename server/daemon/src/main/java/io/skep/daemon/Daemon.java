@@ -45,6 +45,7 @@ import io.skep.node.TrustedClock;
 import io.skep.notify.NotificationRunner;
 import io.skep.notify.NotificationSender;
 import io.skep.proxy.NodeProxy;
+import io.skep.proxy.RequestLog;
 import io.skep.task.EngineExecutor;
 import io.skep.task.TaskNode;
 import io.skep.wire.Platform;
@@ -221,6 +222,9 @@ final class Daemon {
         DashboardProcess dashboard =
                 register("dashboard", new DashboardProcess(server, configuration.execRoot(), conditions));
         node.settingChecks().add(ClusterSetting.PROXY, wanted -> dashboard.progress(node.cluster(), wanted.getProxy()));
+        if (engine != null) {
+            logRequests(engine);
+        }
         WebhookSocket webhooks = new WebhookSocket(server);
         schedule(DashboardProcess.PERIOD, () -> {
             dashboard.check(node.cluster());
@@ -330,6 +334,15 @@ final class Daemon {
                 conditions,
                 clock,
                 HostMachine.processAge());
+    }
+
+    private void logRequests(Engine engine) {
+        RequestLog requests = register(
+                "request log",
+                new RequestLog(
+                        configuration.execRoot().resolve("proxy"),
+                        () -> engine.containers().taskLogs()));
+        schedule(DashboardProcess.PERIOD, () -> requests.setEnabled(proxy != null && proxy.logsRequests()));
     }
 
     private NodeProxy createProxy(Engine engine) {

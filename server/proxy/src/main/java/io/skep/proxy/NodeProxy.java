@@ -168,6 +168,10 @@ public final class NodeProxy implements AutoCloseable {
                 .map(last -> last.config().getLogins());
     }
 
+    public boolean logsRequests() {
+        return desired.getSettings().getRequestLog();
+    }
+
     /** Returns the socket to which HAProxy sends webhooks. */
     public Path webhookSocket() {
         return directory.resolve(Haproxy.CHROOT).resolve("webhook.sock");

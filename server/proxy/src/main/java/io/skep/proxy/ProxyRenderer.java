@@ -42,6 +42,7 @@ final class ProxyRenderer {
         draft.map("acme.map", THUMBPRINT.matcher(thumbprint).matches() ? Map.of("thumbprint", thumbprint) : Map.of());
         TunnelRenderer.addTo(draft, config);
         LoginRenderer.addTo(draft, config);
+        RequestRing.addTo(draft, config);
         BackendRenderer.addTo(draft, config, backends, host);
         // The routes come last, so that the other maps already have what a new route needs.
         RouteMap.addTo(draft, config, backends);

@@ -53,6 +53,9 @@ final class ProxyStatusCommand implements Callable<Integer> {
                 "Ports:       " + status.number("HTTPPort") + " (HTTP), " + status.number("HTTPSPort") + " (HTTPS)");
         out.println("Nodes:       " + String.join(", ", status.strings("Nodes")));
         out.println("LAN domain:  " + (status.text("LANDomain").isEmpty() ? "none" : status.text("LANDomain")));
+        if (status.flag("RequestLog")) {
+            out.println("Request log: on (skep logs --proxy)");
+        }
         if (!status.strings("LANSubnets").isEmpty()) {
             out.println("LAN subnets: " + String.join(", ", status.strings("LANSubnets")));
         }

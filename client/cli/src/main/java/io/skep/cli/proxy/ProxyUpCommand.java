@@ -43,6 +43,12 @@ final class ProxyUpCommand implements Callable<Integer> {
     private @Nullable String lanDomain;
 
     @Option(
+            names = "--request-log",
+            negatable = true,
+            description = "Log each request, for skep logs --proxy and fail2ban (default: off)")
+    private @Nullable Boolean requestLog;
+
+    @Option(
             names = "--lan-subnet",
             paramLabel = "CIDR",
             description = "Public subnet whose clients count as LAN clients; repeatable, or \"\" for none")
@@ -69,6 +75,7 @@ final class ProxyUpCommand implements Callable<Integer> {
     private Map<String, @Nullable Object> request() {
         Map<String, @Nullable Object> request = new LinkedHashMap<>();
         request.put("HTTPPort", httpPort);
+        request.put("RequestLog", requestLog);
         request.put("HTTPSPort", httpsPort);
         request.put("LANDomain", lanDomain);
         request.put("Accept", accept);

@@ -109,6 +109,9 @@ public final class ProxyCommands {
                     .findFirst()
                     .ifPresent(settings::setLanDomain);
         }
+        if (change.hasRequestLog()) {
+            settings.setRequestLog(change.getRequestLog());
+        }
         if (change.hasLanSubnets()) {
             settings.clearLanSubnets()
                     .addAllLanSubnets(

@@ -34,6 +34,7 @@ public final class RouteFeatures {
 
     private static boolean areUsedBy(ClusterState state, UpdateProxy change) {
         return change.getOutsidePort() != 0
+                || change.getRequestLog()
                 || change.getTunnel().getPort() != 0
                 || change.getPutRoutesCount() > 0
                 || (change.getEnabled()

@@ -3,6 +3,7 @@ package io.skep.api.logs;
 import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.ApiException;
 import io.skep.common.Times;
+import io.skep.control.proxy.RouteTable;
 import io.skep.engine.log.LogFilter;
 import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;
@@ -139,6 +140,10 @@ final class ClusterLogSearch implements AutoCloseable {
     }
 
     private void warnOfDisabledLogs() {
+        if (query.getNamesList().contains(LogFilter.REQUEST_LOG)
+                && !RouteTable.settings(cluster.localState()).getRequestLog()) {
+            warnings.add("the request log is off; turn it on with: skep proxy up --request-log");
+        }
         for (Service service : access.visibleState().services().values()) {
             if (service.getSpec().getTask().getLogDriver().getName().equals("none")
                     && !matchedNames(new LogFilter(query), service).isEmpty()) {

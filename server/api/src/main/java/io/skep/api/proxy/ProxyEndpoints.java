@@ -73,6 +73,9 @@ public final class ProxyEndpoints {
         if (in.has("HTTPSPort")) {
             change.setHttpsPort(in.number32("HTTPSPort"));
         }
+        if (in.has("RequestLog")) {
+            change.setRequestLog(in.flag("RequestLog"));
+        }
         if (in.has("LANDomain")) {
             change.setLanDomain(in.text("LANDomain"));
         }
@@ -116,6 +119,7 @@ public final class ProxyEndpoints {
             out.texts("SourceSubnets", status.sourceSubnets());
             out.text("Dashboard", settings.getDashboardHost());
             out.flag("DashboardPublic", settings.getDashboardPublic());
+            out.flagOrOmit("RequestLog", settings.getRequestLog());
             out.texts("Nodes", nodes.stream().map(DisplayFormat::name).toList());
             out.array("Routes", status.routes(), (item, route) -> write(item, status, route));
             out.array("Findings", findings, StatusEndpoints::write);

@@ -1,18 +1,16 @@
 package io.skep.cli.logs;
 
+import io.skep.cli.command.LogText;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonView;
 import java.io.PrintWriter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Prints log lines after the names of their tasks. Colors are the only escape sequences that reach a terminal. */
 final class LogPrinter {
-    private static final Pattern COLOR = Pattern.compile("\u001b\\[[0-9;:]*m");
-    private static final String RESET = "\u001b[0m";
     private static final List<Integer> PREFIX_COLORS = List.of(36, 33, 32, 35, 34, 96, 93, 92, 95, 94);
 
     private final PrintWriter out;
@@ -53,7 +51,7 @@ final class LogPrinter {
         }
         String text = line.text("Text");
         int ending = text.endsWith("\r\n") ? 2 : text.endsWith("\n") ? 1 : 0;
-        out.print(printable(text.substring(0, text.length() - ending), color));
+        out.print(LogText.printable(text.substring(0, text.length() - ending), color));
         unfinished = origin;
         if (ending > 0) {
             endLine();
@@ -65,20 +63,7 @@ final class LogPrinter {
         width = Math.max(width, name.length());
         String prefix = name + " ".repeat(width - name.length()) + " | ";
         colors.putIfAbsent(source, PREFIX_COLORS.get(colors.size() % PREFIX_COLORS.size()));
-        return color ? "\u001b[" + colors.get(source) + "m" + prefix + RESET : prefix;
-    }
-
-    /** Escapes control characters, and keeps or removes colors. */
-    static String printable(String text, boolean color) {
-        if (text.indexOf('\u001b') < 0) {
-            return ControlCharacters.escapeLines(text);
-        }
-        StringBuilder result = new StringBuilder();
-        String[] parts = COLOR.splitWithDelimiters(text, -1);
-        for (int i = 0; i < parts.length; i++) {
-            result.append(i % 2 == 0 ? ControlCharacters.escapeLines(parts[i]) : color ? parts[i] : "");
-        }
-        return color ? result + RESET : result.toString();
+        return color ? "\u001b[" + colors.get(source) + "m" + prefix + LogText.RESET : prefix;
     }
 
     void endLine() {

@@ -1,4 +1,4 @@
-/** {@code skep logs}, and the log lines in {@code skep why}. */
+/** {@code skep logs}. */
 @NullMarked
 package io.skep.cli.logs;
 

@@ -8,7 +8,6 @@ import static io.skep.cli.engine.JsonFields.texts;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.logs.FailureLogs;
 import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
 import io.skep.http.ApiRequest;

@@ -1,5 +1,6 @@
-package io.skep.cli.logs;
+package io.skep.cli.status;
 
+import io.skep.cli.command.LogText;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
@@ -14,11 +15,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The first and the last failure of a crash loop with their last log lines, for {@code skep why}. */
-public final class FailureLogs {
+final class FailureLogs {
     private FailureLogs() {}
 
     /** Adds the failures to the explanation of a service or task. An older manager has none. */
-    public static JsonView addTo(JsonView explanation, ApiClient api) throws IOException {
+    static JsonView addTo(JsonView explanation, ApiClient api) throws IOException {
         if (explanation.text("Kind").equals("node")) {
             return explanation;
         }
@@ -28,7 +29,7 @@ public final class FailureLogs {
         return new JsonView(fields);
     }
 
-    public static void print(JsonView explanation, PrintWriter out) {
+    static void print(JsonView explanation, PrintWriter out) {
         List<JsonView> failures = explanation.list("Failures");
         for (int i = 0; i < failures.size(); i++) {
             JsonView failure = failures.get(i);
@@ -38,7 +39,7 @@ public final class FailureLogs {
                             + " at " + Instant.parse(failure.text("Time")).truncatedTo(ChronoUnit.SECONDS)
                             + (failure.has("Node") ? " on " + failure.text("Node") : "") + ": " + failure.text("Reason")
                             + " (skep logs " + failure.text("TaskID") + ")"));
-            failure.strings("Lines").forEach(line -> out.println("  | " + LogPrinter.printable(line, false)));
+            failure.strings("Lines").forEach(line -> out.println("  | " + LogText.printable(line, false)));
         }
         explanation.strings("Warnings").forEach(warning -> out.println("Warning: " + warning));
     }

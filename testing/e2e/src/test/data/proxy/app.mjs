@@ -1,8 +1,10 @@
 // The application behind the proxy: HTTP/1.1 on port 3000, and a gRPC echo service on port 50051.
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
+import dgram from 'node:dgram';
 import http from 'node:http';
 import http2 from 'node:http2';
+import https from 'node:https';
 import process from 'node:process';
 
 const server = http.createServer({ requestTimeout: 0, keepAliveTimeout: 600_000 }, (request, response) => {
@@ -37,6 +39,14 @@ const grpc = http2.createServer().on('stream', (stream) => {
   stream.on('error', () => stream.destroy());
   stream.pipe(stream);
 });
+
+// With a certificate and key, the same over TLS on port 3443.
+if (process.env.PEM) {
+  https.createServer({ cert: process.env.PEM, key: process.env.PEM }, server.listeners('request')[0]).listen(3443);
+}
+if (process.env.UDP_ECHO) {
+  const udp = dgram.createSocket('udp4', (text, from) => udp.send(text, from.port, from.address)).bind(3000);
+}
 
 grpc.listen(50051, () => server.listen(3000));
 // Not graceful, so that a request which is sent to a stopping task is lost.

@@ -10,6 +10,7 @@ import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.ReplyRoutes;
 import io.skep.network.kernel.VxlanLinks;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -168,8 +169,9 @@ final class LiveSandbox {
     private static Optional<SandboxEndpoint> preferredGateway(Stream<SandboxEndpoint> endpoints) {
         return endpoints
                 .filter(LiveSandbox::hasGateway)
-                .min(Comparator.comparingInt(
-                                (SandboxEndpoint each) -> -each.getSettings().getGwPriority())
+                .min(Comparator.comparing(
+                                (SandboxEndpoint each) -> each.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE))
+                        .thenComparingInt(each -> -each.getSettings().getGwPriority())
                         .thenComparing(SandboxEndpoint::getNetworkName));
     }
 
@@ -216,7 +218,23 @@ final class LiveSandbox {
                         bridge.getLink()));
     }
 
+    /** Returns the gateway bridge's endpoint if the default route leads elsewhere, as on a macvlan network. */
+    Optional<SandboxEndpoint> replyEndpoint() {
+        return gatewayBridgeEndpoint()
+                .filter(bridge -> !bridge.getSettings().getGateway().isEmpty()
+                        && !gatewayEndpoint().orElse(bridge).equals(bridge));
+    }
+
+    /** Sets the routes for replies to the proxy and to the routing mesh. */
     void setProxyRoute() throws IOException {
+        SandboxEndpoint bridge = replyEndpoint().orElse(null);
+        if (bridge != null) {
+            ReplyRoutes.set(
+                    requireNamespace(),
+                    bridge.getLink(),
+                    Subnet.address(bridge.getSettings().getIpAddress()),
+                    Subnet.address(bridge.getSettings().getGateway()));
+        }
         Route route = proxyRoute().orElse(null);
         if (route != null) {
             requireNamespace().run(() -> {

@@ -8,6 +8,7 @@ import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.ReplyRoutes;
 import io.skep.network.kernel.SubInterfaces;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -99,6 +100,13 @@ final class SandboxCheck {
 
     private void compareProxyRoute() throws IOException {
         NetworkInventory inventory = inventory();
+        live.replyEndpoint()
+                .filter(bridge -> !ReplyRoutes.exist(
+                        inventory, Subnet.address(bridge.getSettings().getGateway())))
+                .ifPresent(_ -> differences.add(
+                        container,
+                        "routes for replies to the routing mesh are missing",
+                        NetworkDiff.RESTART_CONTAINER));
         live.proxyRoute()
                 .filter(route -> !inventory.routes(route.destination(), route.gateway()))
                 .ifPresent(route -> differences.add(

@@ -180,19 +180,19 @@ final class SandboxEndpoints {
      * it otherwise.
      */
     void syncGatewayBridge(LiveSandbox live, ContainerRecord container) throws IOException {
-        boolean needed = false;
-        SandboxEndpoint existing = null;
-        for (SandboxEndpoint endpoint : live.endpoints()) {
+        boolean onIngress = false;
+        boolean wantsGateway = false;
+        for (SandboxEndpoint endpoint : live.userEndpoints()) {
             LocalNetwork network = store.require(endpoint.getNetworkId());
-            if (network.isGatewayBridge()) {
-                existing = endpoint;
-            } else if (network.isOverlay()) {
-                needed |= !network.record().getInternal();
-            } else if (LiveSandbox.hasGateway(endpoint)) {
-                needed = false;
-                break;
-            }
+            boolean open = network.isOverlay() && !network.record().getInternal();
+            wantsGateway |= open;
+            onIngress |= open && network.record().getIngress();
         }
+        boolean hasGateway = live.userEndpoints().stream()
+                .anyMatch(endpoint -> !store.isOverlay(endpoint.getNetworkId()) && LiveSandbox.hasGateway(endpoint));
+        // The routing mesh reaches a task only through this bridge.
+        boolean needed = onIngress || (wantsGateway && !hasGateway);
+        SandboxEndpoint existing = live.gatewayBridgeEndpoint().orElse(null);
         if (needed && existing == null) {
             create(
                     live,

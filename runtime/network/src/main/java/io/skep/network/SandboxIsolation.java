@@ -44,9 +44,9 @@ public final class SandboxIsolation {
      * The clients of an isolated container. On node-local networks, these are the stack's isolated containers here.
      *
      * @param overlayAddresses by network ID
-     * @param proxyPort the port that the HTTPS proxy connects to, or 0
+     * @param proxyPorts the ports that the HTTPS proxy connects to
      */
-    public record Peers(String stack, Map<String, List<InetAddress>> overlayAddresses, int proxyPort) {}
+    public record Peers(String stack, Map<String, List<InetAddress>> overlayAddresses, List<Integer> proxyPorts) {}
 
     /** @param rules the variable part of its table */
     private record Filtered(LiveSandbox live, String rules) {}
@@ -142,8 +142,9 @@ public final class SandboxIsolation {
             if (endpoint.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE)
                     || store.isIngress(endpoint.getNetworkId())) {
                 // HAProxy sends its maintenance page only after a refusal. After a timeout, it resets the request.
-                rules.append("iifname \"" + endpoint.getLink() + "\" tcp dport " + peers.proxyPort()
-                        + " reject with tcp reset\n");
+                peers.proxyPorts()
+                        .forEach(port -> rules.append("iifname \"" + endpoint.getLink() + "\" tcp dport " + port
+                                + " reject with tcp reset\n"));
                 continue;
             }
             // With the interface, because a client of a published port may have the same address on its LAN.

@@ -74,7 +74,7 @@ final class SandboxIsolationTest {
     }
 
     private TestContainer isolated(String name, String stack, HostConfig.Builder host) throws IOException {
-        engine.networks().isolation().isolate(name, new SandboxIsolation.Peers(stack, Map.of(), 0));
+        engine.networks().isolation().isolate(name, new SandboxIsolation.Peers(stack, Map.of(), List.of()));
         return run(name, host);
     }
 

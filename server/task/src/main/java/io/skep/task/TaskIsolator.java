@@ -2,6 +2,7 @@ package io.skep.task;
 
 import io.skep.common.EngineException;
 import io.skep.common.Subnet;
+import io.skep.control.model.TaskPorts;
 import io.skep.network.Networks;
 import io.skep.network.SandboxIsolation;
 import io.skep.wire.Task;
@@ -90,6 +91,6 @@ final class TaskIsolator {
                                 peers -> peers.getAddressesList().stream()
                                         .map(address -> Subnet.parse(address).address())
                                         .toList())),
-                task.getSpec().getProxyPort());
+                TaskPorts.proxied(task.getSpec()));
     }
 }

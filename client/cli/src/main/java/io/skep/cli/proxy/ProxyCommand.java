@@ -26,6 +26,7 @@ public final class ProxyCommand implements Runnable {
                 .addSubcommand(new ProxyUpCommand(terminal))
                 .addSubcommand(new ProxyDownCommand(terminal))
                 .addSubcommand(new ProxyStatusCommand(terminal))
+                .addSubcommand(RouteCommand.commandLine(terminal))
                 .addSubcommand(new ProxyCaCommand(terminal))
                 .addSubcommand(AcmeCommand.commandLine(terminal))
                 .addSubcommand(new ProxyRetryCommand(terminal));

@@ -51,6 +51,15 @@ final class ProxyStatusCommand implements Callable<Integer> {
         }
         out.println(
                 "Ports:       " + status.number("HTTPPort") + " (HTTP), " + status.number("HTTPSPort") + " (HTTPS)");
+        if (status.number("OutsidePort") != 0) {
+            out.println("Outside:     port " + status.number("OutsidePort"));
+        }
+        JsonView tunnel = status.at("Tunnel");
+        if (tunnel.has("Port")) {
+            out.println("Tunnel:      port " + tunnel.number("Port") + " from "
+                    + String.join(", ", tunnel.strings("Sources")) + ", client address in "
+                    + tunnel.text("ClientAddress"));
+        }
         out.println("Nodes:       " + String.join(", ", status.strings("Nodes")));
         out.println("LAN domain:  " + (status.text("LANDomain").isEmpty() ? "none" : status.text("LANDomain")));
         if (status.flag("RequestLog")) {
@@ -76,15 +85,27 @@ final class ProxyStatusCommand implements Callable<Integer> {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("URL", "SERVICE", "TASKS", "ACCESS", "CERTIFICATE"));
         for (JsonView route : routes) {
-            boolean dashboard = route.flag("Dashboard");
             rows.add(List.of(
                     route.text("URL"),
-                    dashboard ? "(dashboard)" : route.text("Service") + ":" + route.number("Port"),
-                    dashboard ? "-" : Long.toString(route.number("RunningTasks")),
+                    backend(route),
+                    route.text("Service").isEmpty() ? "-" : Long.toString(route.number("RunningTasks")),
                     route.text("Access"),
                     route.text("Certificate")));
         }
         TextTable.lines(rows).forEach(out::println);
+    }
+
+    private static String backend(JsonView route) {
+        if (route.flag("Dashboard")) {
+            return "(dashboard)";
+        } else if (route.text("Redirect").startsWith("http")) {
+            return "(redirect to " + route.text("Redirect") + ")";
+        }
+        List<String> options = route.strings("Options");
+        return (route.text("Service").isEmpty()
+                        ? route.text("Target")
+                        : route.text("Service") + ":" + route.number("Port"))
+                + (options.isEmpty() ? "" : " (" + String.join(", ", options) + ")");
     }
 
     private static void printFinding(PrintWriter out, JsonView finding) {

@@ -30,6 +30,9 @@ final class ProxyUpCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
+    @Mixin
+    private OutsideOptions outside = new OutsideOptions();
+
     @Option(names = "--http-port", paramLabel = "PORT", description = "Port for HTTP (default: 80)")
     private @Nullable Integer httpPort;
 
@@ -72,8 +75,8 @@ final class ProxyUpCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private Map<String, @Nullable Object> request() {
-        Map<String, @Nullable Object> request = new LinkedHashMap<>();
+    private Map<String, @Nullable Object> request() throws IOException {
+        Map<String, @Nullable Object> request = new LinkedHashMap<>(outside.fields(daemon.api()));
         request.put("HTTPPort", httpPort);
         request.put("RequestLog", requestLog);
         request.put("HTTPSPort", httpsPort);

@@ -16,6 +16,7 @@ final class ProxySetup {
     static final String PATH = "/skep/proxy";
     static final String ACME_PATH = PATH + "/acme";
     private static final int FEATURE_LEVEL = 5;
+    private static final int ROUTING_LEVEL = 6;
 
     private final ApiClient api;
     private final ProvisionProgress progress;
@@ -34,7 +35,10 @@ final class ProxySetup {
         }
         if (plan.steps().containsKey(ClusterStep.PROXY)) {
             if (proxy.enabled()) {
-                post(PATH, new ProxyPlanner(inventory).request(proxy));
+                post(
+                        PATH,
+                        new ProxyPlanner(inventory).request(proxy),
+                        proxy.routing().isUsed() ? ROUTING_LEVEL : FEATURE_LEVEL);
             } else {
                 api.delete(PATH);
             }
@@ -42,18 +46,18 @@ final class ProxySetup {
             progress.status("cluster", "the HTTPS proxy is " + (proxy.enabled() ? "on" : "off"));
         }
         if (plan.steps().containsKey(ClusterStep.ACME)) {
-            post(ACME_PATH, proxy.acme());
+            post(ACME_PATH, proxy.acme(), FEATURE_LEVEL);
         }
         if (plan.steps().containsKey(ClusterStep.PROXY) || plan.steps().containsKey(ClusterStep.ACME)) {
             PendingSettings.await(api, "proxy").forEach(warning -> progress.note("warning: proxy: " + warning));
         }
     }
 
-    private void post(String path, Map<String, Object> request) throws IOException {
+    private void post(String path, Map<String, Object> request, int level) throws IOException {
         // A node reports its new feature level a moment after its restart.
         HostTasks.await(
                 timeout,
-                () -> api.find("/skep/features").number("Level") >= FEATURE_LEVEL
+                () -> api.find("/skep/features").number("Level") >= level
                         ? ""
                         : "a manager is too old for proxy; upgrade it with a newer package");
         api.post(path, request);

@@ -15,10 +15,15 @@ import java.util.stream.Stream;
  * @param acme by the field names of {@code /skep/proxy/acme}; empty to leave the cluster's settings as they are
  */
 public record ProxySection(
-        boolean enabled, int httpPort, int httpsPort, List<String> lanSubnets, Map<String, Object> acme) {
+        boolean enabled,
+        int httpPort,
+        int httpsPort,
+        List<String> lanSubnets,
+        Map<String, Object> acme,
+        ProxyRouting routing) {
     private static final int HTTP_PORT = 80;
     private static final int HTTPS_PORT = 443;
-    private static final int PORT_MAX = 65_535;
+    static final int PORT_MAX = 65_535;
     private static final Map<String, String> ACME_FIELDS = Map.of(
             "email",
             "Email",
@@ -39,12 +44,12 @@ public record ProxySection(
 
     static ProxySection parse(YamlValue value) throws YamlException {
         if (value.toJson() instanceof Boolean enabled) {
-            return new ProxySection(enabled, HTTP_PORT, HTTPS_PORT, List.of(), Map.of());
+            return new ProxySection(enabled, HTTP_PORT, HTTPS_PORT, List.of(), Map.of(), ProxyRouting.NONE);
         }
         if (!(value instanceof YamlValue.Mapping proxy)) {
             throw value.position().error("invalid proxy: expected true, false or a mapping");
         }
-        proxy.allowOnly(List.of("http-port", "https-port", "lan-subnets", "acme"));
+        proxy.allowOnly(List.of("http-port", "https-port", "outside-port", "lan-subnets", "tunnel", "routes", "acme"));
         int http = port(proxy, "http-port", HTTP_PORT);
         int https = port(proxy, "https-port", HTTPS_PORT);
         if (http == https) {
@@ -52,10 +57,15 @@ public record ProxySection(
         }
         YamlValue acme = proxy.get("acme");
         return new ProxySection(
-                true, http, https, subnets(proxy), acme == null ? Map.of() : acmeFields(acme.asMapping("acme")));
+                true,
+                http,
+                https,
+                subnets(proxy),
+                acme == null ? Map.of() : acmeFields(acme.asMapping("acme")),
+                ProxyRouting.parse(proxy));
     }
 
-    private static int port(YamlValue.Mapping proxy, String key, int byDefault) throws YamlException {
+    static int port(YamlValue.Mapping proxy, String key, int byDefault) throws YamlException {
         YamlValue value = proxy.get(key);
         return value == null ? byDefault : value.asInteger(key, 1, PORT_MAX);
     }

@@ -68,6 +68,7 @@ final class HostPlanner {
                 skepSources.forEach(source -> rules.add(new FirewallRule(source, FirewallRule.REPLICA_PORTS, "tcp")));
             }
             rules.addAll(ProxyPlanner.rules(host, proxyPorts, sources));
+            rules.addAll(new ProxyPlanner(inventory).tunnelRules(host));
             rules.removeAll(facts.machine().firewallRules());
         }
         if (!rules.isEmpty()) {

@@ -1,11 +1,13 @@
 package io.skep.provision.plan;
 
 import io.skep.common.JsonView;
+import io.skep.common.Subnet;
 import io.skep.provision.host.FirewallRule;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.ProxySection;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -32,6 +34,12 @@ public final class ProxyPlanner {
 
     /** Returns the body of {@code POST /skep/proxy}. */
     public Map<String, Object> request(ProxySection section) {
+        Map<String, Object> request = settings(section);
+        request.putAll(section.routing().request());
+        return request;
+    }
+
+    private Map<String, Object> settings(ProxySection section) {
         Map<String, Object> request = new HashMap<>();
         request.put("HTTPPort", (long) section.httpPort());
         request.put("HTTPSPort", (long) section.httpsPort());
@@ -65,6 +73,21 @@ public final class ProxyPlanner {
         return rules;
     }
 
+    /** Returns the rules that let a tunnel's sources reach its port. */
+    List<FirewallRule> tunnelRules(InventoryHost host) {
+        if (proxy == null || !host.runsSkep()) {
+            return List.of();
+        }
+        int port = proxy.routing().tunnelPort();
+        // A firewall lists a single address without a prefix length.
+        return proxy.routing().tunnelSources().stream()
+                .map(Subnet::parse)
+                .filter(source -> !source.address().isLoopbackAddress())
+                .map(source -> source.size().equals(BigInteger.ONE) ? Subnet.text(source.address()) : source.toString())
+                .map(source -> new FirewallRule(source.endsWith("/0") ? FirewallRule.ANY : source, port, "tcp"))
+                .toList();
+    }
+
     Map<ClusterStep, String> steps(@Nullable ClusterFacts cluster) {
         Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
         JsonView current = cluster == null ? JsonView.EMPTY : cluster.proxy();
@@ -74,11 +97,13 @@ public final class ProxyPlanner {
         if (!proxy.acme().isEmpty() && (cluster == null || !matches(cluster.acme(), proxy.acme()))) {
             steps.put(ClusterStep.ACME, "order certificates with ACME, which accepts the CA's terms of service");
         }
-        if (proxy.enabled() && !matches(current, request(proxy))) {
+        List<String> changes = proxy.routing().changes(current);
+        if (proxy.enabled() && !(changes.isEmpty() && matches(current, settings(proxy)))) {
             steps.put(
                     ClusterStep.PROXY,
                     (current.flag("Enabled") ? "configure" : "start") + " the HTTPS proxy on ports " + proxy.httpPort()
-                            + " and " + proxy.httpsPort());
+                            + " and " + proxy.httpsPort()
+                            + (changes.isEmpty() ? "" : ": " + String.join(", ", changes)));
         } else if (!proxy.enabled() && current.flag("Enabled")) {
             steps.put(ClusterStep.PROXY, "stop the HTTPS proxy");
         }

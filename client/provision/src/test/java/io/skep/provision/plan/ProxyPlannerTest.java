@@ -33,6 +33,9 @@ final class ProxyPlannerTest {
             true  | proxy: false                          | true  | false | false
             true  | proxy: true, lan-domain: home         | true  | false | true
             true  | proxy: {lan-subnets: [10.8.0.0/24]}   | true  | false | true
+            true  | proxy: {routes: {}}                   | false | false | true
+            true  | proxy: {routes: {a.home: "http://a"}} | true  | false | true
+            true  | proxy: {outside-port: 8443}           | true  | false | true
             true  | proxy: {acme: {email: a@example.org}} | false | false | true
             true  | proxy: {acme: {email: b@example.org}} | false | true  | true
             """)
@@ -46,6 +49,16 @@ final class ProxyPlannerTest {
         assertThat(added.dependencies().contains("haproxy")).isEqualTo(preparesHost);
         assertThat(added.rules().contains(new FirewallRule(FirewallRule.ANY, 443, "tcp")))
                 .isEqualTo(preparesHost);
+    }
+
+    @Test
+    void opensTheTunnelPortOnlyToItsSources() throws IOException {
+        ClusterPlan plan = plan(ON, "proxy: {tunnel: {port: 8480, sources: [172.16.0.5], client-address: X-Real-IP}}");
+
+        assertThat(plan.steps().get(ClusterStep.PROXY)).endsWith("listen for a tunnel on port 8480");
+        assertThat(plan.hosts().getLast().rules())
+                .filteredOn(rule -> rule.ports().equals("8480"))
+                .containsExactly(new FirewallRule("172.16.0.5", 8480, "tcp"));
     }
 
     @Test
@@ -64,6 +77,8 @@ final class ProxyPlannerTest {
             {http-port: 443}       | cannot share port 443
             {https-port: 0}        | https-port
             {lan-subnets: [vpn]}   | invalid LAN subnet
+            {tunnel: {port: 8480}} | sources
+            {routes: {nas: x}}     | invalid route
             {acme: {provider: x}}  | provider
             """)
     void rejectsInvalidSettings(String value, String message) {

@@ -10,6 +10,7 @@ import io.skep.control.model.TaskPorts;
 import io.skep.control.model.TaskSockets;
 import io.skep.control.model.TaskSockets.Binding;
 import io.skep.control.model.TaskStates;
+import io.skep.control.proxy.ProxyRules;
 import io.skep.control.proxy.RouteTable;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -18,6 +19,7 @@ import io.skep.wire.BackendFailure.Kind;
 import io.skep.wire.ClosedPort;
 import io.skep.wire.ListeningSocket;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.ProxyRule;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeJob;
@@ -46,6 +48,7 @@ final class ProxyFaults {
     record Symptom(Fault fault, Duration grace) {}
 
     private final boolean routed;
+    private final List<Integer> tlsPorts;
     private final @Nullable BackendFailure failure;
     private final Instant now;
 
@@ -54,6 +57,10 @@ final class ProxyFaults {
         this.routed = service.getSpec().hasProxy()
                 && RouteTable.settings(state).getEnabled()
                 && StackUpdates.activeSafe(state, service) == null;
+        this.tlsPorts = ProxyRules.of(service.getSpec()).stream()
+                .filter(rule -> rule.getOptions().hasTls())
+                .map(ProxyRule::getPort)
+                .toList();
         this.failure = routed ? reported(state, service, now) : null;
     }
 
@@ -96,7 +103,18 @@ final class ProxyFaults {
     /** Returns what keeps the proxy's requests from a running task, or null. */
     @Nullable
     Symptom symptom(Task task) {
-        int port = task.getSpec().getProxyPort();
+        return symptom(task, failingPort(task));
+    }
+
+    /** Returns the first proxied port with a symptom, or else the main one. */
+    int failingPort(Task task) {
+        return TaskPorts.proxied(task.getSpec()).stream()
+                .filter(port -> symptom(task, port) != null)
+                .findFirst()
+                .orElse(task.getSpec().getProxyPort());
+    }
+
+    private @Nullable Symptom symptom(Task task, int port) {
         if (!routed || port == 0) {
             return null;
         }
@@ -116,26 +134,38 @@ final class ProxyFaults {
             return new Symptom(
                     fault(
                             "refuses the HTTPS proxy, because nothing listens on port " + port + "/tcp",
-                            sockets.reachable().isEmpty() ? logs(task) : label(task, sockets)),
+                            sockets.reachable().isEmpty() ? logs(task) : label(task, port, sockets)),
                     sockets.sockets().stream().allMatch(ListeningSocket::getUdp) && closed.isEmpty()
                             ? SLOW_START
                             : grace);
         }
-        Fault fault = failure == null ? null : describe(failure, task, sockets);
+        Fault fault =
+                (failure == null || failure.getPort() != (port == task.getSpec().getProxyPort() ? 0 : port))
+                        ? null
+                        : describe(failure, task, port, sockets);
         return failure == null || fault == null
                 ? null
                 : new Symptom(fault, failure.getMaybeStarting() ? SLOW_START : grace);
     }
 
     /** Returns null for a kind that only a later release knows. */
-    private static @Nullable Fault describe(BackendFailure failure, Task task, @Nullable TaskSockets sockets) {
-        int number = task.getSpec().getProxyPort();
+    private @Nullable Fault describe(BackendFailure failure, Task task, int number, @Nullable TaskSockets sockets) {
         String port = "port " + number + "/tcp";
+        if (tlsPorts.contains(number)
+                && (failure.getKind() == Kind.NO_RESPONSE || failure.getKind() == Kind.INVALID_RESPONSE)) {
+            return fault(
+                    "fails the HTTPS proxy's TLS handshake on " + port + ", or does not respond",
+                    new Hint(
+                            "check that the port speaks HTTPS, and that its certificate is valid and matches the label "
+                                    + SkepLabel.PROXY_TLS.key(),
+                            ""),
+                    logs(task));
+        }
         Hint network = new Hint("on the task's node and the proxy's, check the network", "skep doctor");
         return switch (failure.getKind()) {
             case NO_TASK -> fault("is unknown to the routing mesh, so the HTTPS proxy responds with 503", network);
             case REFUSED ->
-                fault("refuses the HTTPS proxy's connections to " + port, bind(number), label(task, sockets));
+                fault("refuses the HTTPS proxy's connections to " + port, bind(number), label(task, number, sockets));
             case NO_CONNECTION ->
                 fault("lets the HTTPS proxy's connections to " + port + " time out", network, logs(task));
             case NO_RESPONSE ->
@@ -143,10 +173,13 @@ final class ProxyFaults {
             case INVALID_RESPONSE ->
                 fault(
                         "sends the HTTPS proxy no HTTP response on " + port + ", which may speak TLS",
-                        label(task, sockets),
+                        label(task, number, sockets),
                         logs(task));
             case TLS ->
-                fault("expects TLS on " + port + ", where the HTTPS proxy sends plain HTTP", label(task, sockets));
+                fault(
+                        "expects TLS on " + port + ", where the HTTPS proxy sends plain HTTP",
+                        label(task, number, sockets),
+                        new Hint("or let the proxy use HTTPS, with the label " + SkepLabel.PROXY_TLS.key(), ""));
             case ERROR_STATUS ->
                 fault(
                         "responds to all of the HTTPS proxy's requests on " + port + " with " + failure.getStatus(),
@@ -167,7 +200,10 @@ final class ProxyFaults {
         return new Hint("check its logs", "skep logs " + ShellWords.quote(task.getId()));
     }
 
-    private static Hint label(Task task, @Nullable TaskSockets sockets) {
+    private static Hint label(Task task, int failing, @Nullable TaskSockets sockets) {
+        if (failing != task.getSpec().getProxyPort()) {
+            return new Hint("correct the label io.skep.proxy.NAME.port that has the value " + failing, "");
+        }
         List<Integer> others = Stream.ofNullable(sockets)
                 .flatMap(known -> known.reachable().stream())
                 .map(ListeningSocket::getPort)

@@ -59,7 +59,7 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
             addPorts(task, sockets, Duration.between(TaskStates.statusTime(task), now), faults);
         }
         // The proxy sees the effects of the other faults too.
-        String proxyPort = "port " + task.getSpec().getProxyPort() + "/tcp";
+        String proxyPort = "port " + proxy.failingPort(task) + "/tcp";
         Fault atProxy =
                 cutOff || faults.stream().anyMatch(fault -> fault.message().contains(proxyPort))
                         ? null
@@ -72,7 +72,7 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
         }
         Set<Integer> served = TaskPorts.served(task);
         if (atProxy != null) {
-            served.remove(task.getSpec().getProxyPort());
+            served.remove(proxy.failingPort(task));
         }
         boolean partial = !cutOff
                 && sockets != null

@@ -80,14 +80,13 @@ public final class ExpectedPorts {
                 .findFirst()
                 .orElse(null);
         this.listed = listed(service.getSpec());
-        int proxied = service.getSpec().getTask().getProxyPort();
         if (TaskStates.isJob(service)) {
             return;
         } else if (listed != null) {
             expected.addAll(listed);
             return;
-        } else if (proxied != 0 && StackUpdates.isOnTrial(update, service)) {
-            expected.add(new Port(proxied, false));
+        } else if (StackUpdates.isOnTrial(update, service)) {
+            TaskPorts.proxied(service.getSpec().getTask()).forEach(port -> expected.add(new Port(port, false)));
         }
         previousSockets().forEach(socket -> expected.add(Port.of(socket)));
     }
@@ -310,7 +309,8 @@ public final class ExpectedPorts {
     public String describe(Task task) {
         List<Port> missing = missing(task);
         TaskSockets sockets = TaskSockets.of(task);
-        boolean proxied = missing.contains(new Port(task.getSpec().getProxyPort(), false));
+        boolean proxied =
+                TaskPorts.proxied(task.getSpec()).stream().anyMatch(port -> missing.contains(new Port(port, false)));
         return "does not listen on " + listMissing(task)
                 + (listed != null
                         ? ", as the label " + SkepLabel.LISTEN_PORTS.key() + " requires"

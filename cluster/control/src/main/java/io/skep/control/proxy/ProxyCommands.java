@@ -37,7 +37,14 @@ public final class ProxyCommands {
 
     public static CommandResult update(Transaction transaction, UpdateProxy change) {
         ClusterState state = transaction.state();
-        if (change.getEnabled()) {
+        if (change.getOnlyRoutes()) {
+            store(
+                    transaction,
+                    RouteTable.settings(state).toBuilder()
+                            .clearExternalRoutes()
+                            .addAllExternalRoutes(ExternalRoutes.changed(state, change))
+                            .build());
+        } else if (change.getEnabled()) {
             ProxySettings settings = changed(state, change);
             checkPorts(state, settings);
             store(transaction, settings);

@@ -170,6 +170,12 @@ public final class ProxyResolver {
     public static void checkConflicts(ClusterState state, Service service) {
         ProxySettings settings = RouteTable.settings(state);
         int port = settings.getEnabled() ? publishedProxyPort(settings, service) : 0;
+        if (port != 0 && service.getSpec().getProxy().getHostPort() != 0) {
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    "port '" + port
+                            + "' is already in use by the HTTPS proxy; on the network host, the application must listen on another port");
+        }
         if (port != 0) {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
@@ -204,8 +210,13 @@ public final class ProxyResolver {
         }
     }
 
-    /** Returns a warning if the names of an accepted spec have no effect. */
+    /** Returns warnings about the labels of an accepted spec that have no effect. */
     public static List<String> warnings(ClusterState state, ServiceSpec spec) {
+        return Stream.concat(inactiveNames(state, spec).stream(), TraefikLabels.warnings(state, spec).stream())
+                .toList();
+    }
+
+    private static List<String> inactiveNames(ClusterState state, ServiceSpec spec) {
         String noEffect = "label " + SkepLabel.PROXY_HOST.key() + " has no effect";
         if (!spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())) {
             return List.of();

@@ -48,6 +48,12 @@ public final class ProxyRules {
                         rule.getPath().equals(path) && rule.getHostsList().contains(host));
     }
 
+    /** Returns whether both have a route with the same name and path. */
+    public static boolean collide(ProxySpec one, ProxySpec other) {
+        return of(one).stream()
+                .anyMatch(rule -> rule.getHostsList().stream().anyMatch(host -> has(other, host, rule.getPath())));
+    }
+
     static int mainPort(ServiceSpec spec) {
         return spec.getProxy().getHostPort() != 0
                 ? spec.getProxy().getHostPort()

@@ -37,6 +37,7 @@ public final class RouteFeatures {
                 || change.getRequestLog()
                 || change.getTunnel().getPort() != 0
                 || change.getPutRoutesCount() > 0
+                || change.getOnlyRoutes()
                 || (change.getEnabled()
                         && state.services().values().stream()
                                 .map(Service::getSpec)

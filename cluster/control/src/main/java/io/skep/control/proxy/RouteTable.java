@@ -166,6 +166,16 @@ public final class RouteTable {
         return List.copyOf(conflicts);
     }
 
+    /** Fails if two of the named services have a route with the same name and path. */
+    public void rejectConflictsAmong(List<String> services) {
+        for (Conflict conflict : conflicts) {
+            if (services.contains(conflict.route().getServiceName())
+                    && services.contains(conflict.winner().getServiceName())) {
+                throw inUse(conflict.winner());
+            }
+        }
+    }
+
     public boolean isLanName(String host) {
         return ProxySyntax.isUnder(host, settings.getLanDomain());
     }

@@ -9,6 +9,9 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.proxy.ProxyLabels;
+import io.skep.control.proxy.ProxyRules;
+import io.skep.control.proxy.RouteTable;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -27,10 +30,12 @@ import io.skep.wire.UpdateStatus;
 import io.skep.wire.UpdateStatus.UpdateState;
 import io.skep.wire.Version;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Applies and restores the service specs of an update. */
@@ -52,6 +57,7 @@ final class StackSpecs {
         Transaction scratch = new Transaction(state, now);
         if (update.getUndoes().isEmpty()) {
             execute(scratch, now, update, update.getServicesList());
+            RouteTable.of(scratch.state()).rejectConflictsAmong(update.getServicesList());
         } else {
             update.getPreviousList().stream()
                     .filter(service -> update.getServicesList().contains(DisplayFormat.serviceName(service)))
@@ -96,15 +102,43 @@ final class StackSpecs {
                                 .build());
             }
         }
+        Set<String> pending = new HashSet<>(update.getServicesList());
+        update.getAppliedList().forEach(pending::remove);
         for (ServiceSpec spec : update.getRequest().getServicesList()) {
             String name = spec.getAnnotations().getName();
             if (names.contains(name)) {
-                commands.execute(scratch, now, deployment(scratch.state(), update, spec));
+                pending.remove(name);
+                deploy(scratch, now, update, spec, pending);
                 releasePorts(
                         scratch,
                         Objects.requireNonNull(scratch.state().services().byName(name)));
             }
         }
+    }
+
+    /**
+     * Deploys a service as if the pending ones had no routes, so that names can move in any order. {@link #preview}
+     * judges the final names.
+     */
+    private void deploy(Transaction scratch, Instant now, StackUpdate update, ServiceSpec spec, Set<String> pending) {
+        List<Service> holders = pending.stream()
+                .flatMap(name -> Stream.ofNullable(own(scratch.state(), update, name)))
+                .filter(service -> service.getSpec().hasProxy()
+                        && ProxyRules.collide(service.getSpec().getProxy(), ProxyLabels.parseIfValid(spec)))
+                .toList();
+        if (holders.isEmpty()) {
+            commands.execute(scratch, now, deployment(scratch.state(), update, spec));
+            return;
+        }
+        Transaction released = new Transaction(scratch.state(), now);
+        holders.forEach(holder -> released.put(
+                Kind.SERVICE,
+                holder.toBuilder()
+                        .setSpec(holder.getSpec().toBuilder().clearProxy())
+                        .build()));
+        Transaction deployed = new Transaction(released.state(), now);
+        commands.execute(deployed, now, deployment(deployed.state(), update, spec));
+        deployed.events().forEach(event -> copy(event, scratch));
     }
 
     /** Anticipates the allocator, so that a later service can take a port that this one gives up. */

@@ -12,16 +12,20 @@ import io.skep.control.explain.ProxyStatus;
 import io.skep.control.explain.StatusFinding;
 import io.skep.control.model.Lookups;
 import io.skep.control.orchestrator.TaskFreshness;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.ExternalRoute;
 import io.skep.wire.Network;
 import io.skep.wire.PrivateCa;
+import io.skep.wire.ProxyRoute;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.StartStackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.UpdateProxy;
 import io.skep.wire.UpdateProxyCertificates;
@@ -65,6 +69,121 @@ final class ProxyRoutesTest {
                         "shop.home/api shop_api",
                         "shop.home shop_web lan",
                         "shop.nothome shop_web");
+    }
+
+    @Test
+    void namedRoutesInheritAndOlderNodesLoseTheirWholeNames() {
+        up();
+        deploy(spec(
+                "shop_web",
+                "shop.org",
+                "access=lan",
+                "ws.path=/ws",
+                "ws.port=3012",
+                "old.host=old.org",
+                "all.host=*.shop.org",
+                "all.access=public"));
+
+        assertThat(routes())
+                .containsExactly(
+                        "*.shop.org shop_web",
+                        "old.org shop_web lan",
+                        "shop.org/ws shop_web lan",
+                        "shop.org shop_web lan");
+        assertThat(service("shop_web").getSpec().getTask().getProxyExtraPortsList())
+                .containsExactly(3012);
+        assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(FeatureLevel.OBSERVED_APPS);
+        assertThat(RouteFeatures.forOlderNodes(RouteTable.of(leader.state()).routes()))
+                .extracting(ProxyRoute::getHost)
+                .containsExactly("old.org");
+        assertThatThrownBy(() -> deploy(spec("shop_web", "shop.org", "ws.port=3012")))
+                .hasMessageContaining("two routes for shop.org");
+        assertThatThrownBy(() -> deploy(spec("shop_api", "api.org", "x.host=old.org")))
+                .hasMessageContaining("already in use by service shop_web");
+    }
+
+    @Test
+    void anOperatorReachesNoOtherStackNoHostAndNoDevice() {
+        leader.change(transaction ->
+                transaction.put(Kind.NETWORK, ControlFixtures.network("host").build()));
+        up();
+        deploy(spec("blog_web", "blog.a.org", "all.host=*.b.org"));
+        deploy(onHost(spec("shop_hub", "hub.org", "port=8123")));
+        addRoute("nas.org", "http://192.0.2.5");
+        becomeOperator("name:*.org", "network:host");
+
+        deploy(spec("shop_web", "*.c.org"));
+        deploy(onHost(spec("shop_hub", "hub.org", "port=8123")));
+        for (String name : List.of("*.a.org", "x.b.org", "nas.org")) {
+            assertThatThrownBy(() -> deploy(spec("shop_web", "shop.org", "x.host=" + name, "x.path=/x")))
+                    .hasMessageContaining("outside your operator scope");
+        }
+        assertThatThrownBy(() -> deploy(spec("shop_web", "shop.org", "x.host=shop.net")))
+                .hasMessageContaining("requests the name shop.net");
+        assertThatThrownBy(() -> deploy(onHost(spec("shop_hub", "hub.org", "port=9090"))))
+                .hasMessageContaining("only an administrator");
+        assertThatThrownBy(() -> deploy(onHost(spec("shop_web", "*.c.org"))))
+                .hasMessageContaining("only an administrator");
+        assertThatThrownBy(() -> addRoute("router.org", "http://192.0.2.1")).hasMessageContaining("access denied");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "nas",
+                "ftp://nas",
+                "http://nas/x",
+                "http://a:b@nas",
+                "http://nas:0",
+                "http://nas:99999999999",
+                "http://nas check",
+                "http://nas\n",
+                "http://1.2.3.999",
+                "https://nas"
+            })
+    void anExternalRouteNeedsAPlainUrl(String url) {
+        up();
+        addRoute("NAS.home/", "http://[2001:db8::5]:5000/");
+
+        assertThatThrownBy(() -> addRoute("nas.home", url)).hasMessageContaining("route nas.home: ");
+        assertThatThrownBy(() -> deploy(spec("shop_web", "nas.home")))
+                .hasMessageContaining("in use by an external route");
+    }
+
+    @Test
+    void aDeploymentIsJudgedByItsFinalNames() {
+        up();
+        deploy(spec("shop_a", "a.org"));
+        deploy(spec("shop_b", "b.org"));
+
+        assertThatThrownBy(() -> deployStack(spec("shop_a", "b.org"))).hasMessageContaining("already in use");
+        assertThatThrownBy(() -> deployStack(spec("shop_a", "b.org"), spec("shop_b", "b.org c.org")))
+                .hasMessageContaining("already in use");
+        deployStack(spec("shop_a", "b.org"), spec("shop_b", "a.org"));
+        assertThat(routes()).containsExactly("a.org shop_b", "b.org shop_a");
+    }
+
+    @Test
+    void traefiksLabelsGetAWarning() {
+        up();
+        ServiceSpec.Builder both = spec("shop_web", "shop.org");
+        both.getAnnotationsBuilder().putLabels("traefik.http.routers.shop.middlewares", "authelia@docker");
+        deploy(both);
+        ServiceSpec.Builder alone = ServiceSpec.newBuilder();
+        alone.getTaskBuilder()
+                .getContainerBuilder()
+                .putLabels("traefik.http.routers.a.rule", "Host(`a.org`) || Host(`b.org`)")
+                .putLabels("traefik.http.services.a.loadBalancer.server.port", "2283");
+
+        assertThat(ProxyResolver.warnings(leader.state(), service("shop_web").getSpec()))
+                .singleElement()
+                .asString()
+                .contains("(authelia@docker)");
+        assertThat(ProxyResolver.warnings(leader.state(), alone.build()))
+                .singleElement()
+                .asString()
+                .endsWith("io.skep.proxy.host=a.org,b.org and io.skep.proxy.port=2283");
     }
 
     @Test
@@ -120,6 +239,21 @@ final class ProxyRoutesTest {
                 "port=0",
                 "port=65536",
                 "port=http",
+                "host=a.*.home",
+                "options=stiky",
+                "redirect=example.org",
+                "redirect=//example.org",
+                "redirect=/",
+                "redirect=/a b",
+                "redirect=/a|b",
+                "redirect=/%[src]",
+                "redirect=https://a.org\nbind :81",
+                "tls=true",
+                "tls=public",
+                "tls=-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----",
+                "tls-name=a.org)",
+                "api.port=0",
+                "api.prot=80",
                 "access=all",
                 "acess=lan"
             })
@@ -282,11 +416,33 @@ final class ProxyRoutesTest {
                         .addAllAccept(List.of(accepted))));
     }
 
+    private static ServiceSpec.Builder onHost(ServiceSpec.Builder spec) {
+        spec.getTaskBuilder().addNetworksBuilder().setTarget("host");
+        return spec;
+    }
+
+    private void addRoute(String name, String url) {
+        leader.run(command()
+                .setUpdateProxy(UpdateProxy.newBuilder()
+                        .setOnlyRoutes(true)
+                        .addPutRoutes(ExternalRoute.newBuilder().setName(name).setUrl(url))));
+    }
+
+    private void deployStack(ServiceSpec.Builder... specs) {
+        Command.Builder command = command();
+        StartStackUpdate.Builder start = command.getChangeStackUpdateBuilder()
+                .setStack("shop")
+                .getStartBuilder()
+                .setPlain(true);
+        List.of(specs).forEach(start::addServices);
+        leader.run(command);
+    }
+
     private void down() {
         leader.run(Command.newBuilder().setUpdateProxy(UpdateProxy.getDefaultInstance()));
     }
 
-    private void becomeOperator(String grant) {
+    private void becomeOperator(String... grants) {
         Cluster.Builder cluster = Lookups.requireCluster(leader.state()).toBuilder();
         cluster.getAccessBuilder()
                 .setEnabled(true)
@@ -294,7 +450,7 @@ final class ProxyRoutesTest {
                 .setSubject("anna")
                 .setRole(AccessRule.Role.OPERATOR)
                 .addStacks("shop")
-                .addAllowed(grant);
+                .addAllAllowed(List.of(grants));
         leader.change(transaction -> transaction.put(Kind.CLUSTER, cluster.build()));
         caller = ApiCaller.newBuilder().setName("anna").build();
     }

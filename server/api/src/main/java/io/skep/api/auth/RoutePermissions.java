@@ -221,6 +221,8 @@ final class RoutePermissions {
                 "POST /skep/notifications/{name}/test",
                 "POST /skep/proxy",
                 "DELETE /skep/proxy",
+                "POST /skep/proxy/routes",
+                "DELETE /skep/proxy/routes",
                 "GET /skep/proxy/acme",
                 "POST /skep/proxy/acme",
                 "DELETE /skep/proxy/acme",

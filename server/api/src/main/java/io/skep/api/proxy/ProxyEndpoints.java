@@ -63,6 +63,20 @@ public final class ProxyEndpoints {
         router.add("GET", PATH, _ -> status());
         router.add("POST", PATH, call -> update(read(call.json())));
         router.add("DELETE", PATH, _ -> update(UpdateProxy.getDefaultInstance()));
+        router.add(
+                "POST",
+                PATH + "/routes",
+                call -> update(UpdateProxy.newBuilder()
+                        .setOnlyRoutes(true)
+                        .addPutRoutes(RoutingJson.route(call.json()))
+                        .build()));
+        router.add(
+                "DELETE",
+                PATH + "/routes",
+                call -> update(UpdateProxy.newBuilder()
+                        .setOnlyRoutes(true)
+                        .addRemoveRoutes(call.query("name"))
+                        .build()));
     }
 
     private static UpdateProxy read(JsonIn in) {
@@ -70,6 +84,7 @@ public final class ProxyEndpoints {
         if (in.has("HTTPPort")) {
             change.setHttpPort(in.number32("HTTPPort"));
         }
+        RoutingJson.read(in, change);
         if (in.has("HTTPSPort")) {
             change.setHttpsPort(in.number32("HTTPSPort"));
         }
@@ -114,6 +129,7 @@ public final class ProxyEndpoints {
             out.flag("Enabled", settings.getEnabled());
             out.number("HTTPPort", settings.getHttpPort());
             out.number("HTTPSPort", settings.getHttpsPort());
+            RoutingJson.write(out, settings);
             out.text("LANDomain", settings.getLanDomain());
             out.texts("LANSubnets", settings.getLanSubnetsList());
             out.texts("SourceSubnets", status.sourceSubnets());
@@ -141,6 +157,7 @@ public final class ProxyEndpoints {
         out.text("ServiceID", route.getServiceId());
         out.text("Service", route.getServiceName());
         out.number("Port", route.getPort());
+        RoutingJson.write(out, route);
         out.number("RunningTasks", status.runningTasks(route));
         CertificateFindings.Report certificate = status.certificate(route);
         out.text("Certificate", certificate.summary());

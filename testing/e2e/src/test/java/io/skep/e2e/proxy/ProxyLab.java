@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /** A cluster with the LAN domain {@code home} and the proxy enabled, and this machine as its HTTPS client. */
 public final class ProxyLab {
-    private static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data/proxy");
+    static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data/proxy");
 
     private final Lab lab;
     private final LabSwarm swarm;
@@ -60,6 +60,10 @@ public final class ProxyLab {
      * @param names the value of the host label
      */
     public void createApp(String service, String names, String... flags) {
+        createScript(List.of("/app/app.mjs"), service, names, flags);
+    }
+
+    void createScript(List<String> script, String service, String names, String... flags) {
         List<String> command = new ArrayList<>(List.of(
                 "service",
                 "create",
@@ -76,7 +80,8 @@ public final class ProxyLab {
         command.add("--mount=type=bind,readonly,src=" + node + ",dst=/node");
         command.add("--mount=type=bind,readonly,src=" + DATA + ",dst=/app");
         command.addAll(List.of(flags));
-        command.addAll(List.of("bb:1", "/node", "/app/app.mjs"));
+        command.addAll(List.of("bb:1", "/node"));
+        command.addAll(script);
         manager().docker(command.toArray(String[]::new)).expect();
     }
 

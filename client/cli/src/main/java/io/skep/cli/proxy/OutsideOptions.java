@@ -1,0 +1,64 @@
+package io.skep.cli.proxy;
+
+import io.skep.http.ApiClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code skep proxy up} for what stands between the internet and the proxy: a router or a tunnel. */
+final class OutsideOptions {
+    @Option(
+            names = "--outside-port",
+            paramLabel = "PORT",
+            description = "Port that the router forwards to the HTTPS port, for URLs and redirects; 0 if the same")
+    private @Nullable Integer outsidePort;
+
+    @Option(
+            names = "--tunnel-port",
+            paramLabel = "PORT",
+            description = "Port for a tunnel or another proxy, whose clients are never LAN clients; 0 for none")
+    private @Nullable Integer tunnelPort;
+
+    @Option(
+            names = "--tunnel-source",
+            paramLabel = "CIDR",
+            split = ",",
+            description = "Address or subnet that may connect to the tunnel port; repeatable")
+    private List<String> tunnelSources = new ArrayList<>();
+
+    @Option(
+            names = "--tunnel-client-address",
+            paramLabel = "HEADER",
+            description = "Header in which the tunnel sends the client's address, or proxy-protocol")
+    private String clientAddress = "";
+
+    /** Returns the request's fields for the given options. */
+    Map<String, Object> fields(ApiClient api) throws IOException {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        if (outsidePort != null) {
+            fields.put("OutsidePort", outsidePort);
+        }
+        if (tunnelPort != null && tunnelPort == 0) {
+            fields.put("Tunnel", Map.of());
+        } else if (tunnelPort != null || !tunnelSources.isEmpty() || !clientAddress.isEmpty()) {
+            fields.put(
+                    "Tunnel",
+                    Map.of(
+                            "Port",
+                            Objects.requireNonNullElse(tunnelPort, 0),
+                            "Sources",
+                            tunnelSources,
+                            "ClientAddress",
+                            clientAddress));
+        }
+        if (!fields.isEmpty() && !api.get(ProxyCommand.PATH).has("OutsidePort")) {
+            throw new IOException("this manager supports neither a tunnel nor an outside port; upgrade Skep on it");
+        }
+        return fields;
+    }
+}

@@ -1,0 +1,120 @@
+package io.skep.cli.proxy;
+
+import io.skep.certs.TextDecoder;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.DaemonClient;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code skep proxy route add}: serves a device under a name. */
+@Command(
+        name = "add",
+        description = {"Serve a device under an HTTPS name, or replace that route.", DaemonClient.AWAITS_NODES},
+        footer = "skep proxy route add nas.home http://192.168.1.5:5000",
+        mixinStandardHelpOptions = true)
+final class RouteAddCommand implements Callable<Integer> {
+    /** More than the manager accepts. */
+    private static final int FILE_BYTES_MAX = 65_536;
+
+    private final CommandContext terminal;
+
+    @Mixin
+    private DaemonClient daemon = new DaemonClient();
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "DNS name, with an optional path")
+    private String name = "";
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "URL",
+            description = "URL of the device; optional if --redirect is a URL")
+    private String url = "";
+
+    @Option(names = "--options", paramLabel = "OPTIONS", description = "strip-path, hsts or http, separated by commas")
+    private List<String> options = new ArrayList<>();
+
+    @Option(
+            names = "--access",
+            paramLabel = "CLIENTS",
+            description = "lan or public (default: lan under the LAN domain, else public)")
+    private String access = "";
+
+    @Option(
+            names = "--redirect",
+            paramLabel = "TARGET",
+            description = "URL for all requests, or path for the route's own path")
+    private String redirect = "";
+
+    @Option(
+            names = "--tls",
+            paramLabel = "FILE",
+            description = "For https://: the device's self-signed certificate or its CA as PEM, public, or unverified")
+    private String tls = "";
+
+    @Option(names = "--tls-name", paramLabel = "NAME", description = "Name that the device's certificate must have")
+    private String tlsName = "";
+
+    @Option(names = "--login", paramLabel = "USERS", description = "Require a login: all, or users separated by commas")
+    private String login = "";
+
+    @Option(names = "--login-exempt", paramLabel = "CLIENTS", description = "lan: LAN clients need no login")
+    private String loginExempt = "";
+
+    RouteAddCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Map<String, String> settings = new TreeMap<>(Map.of(
+                "access",
+                access,
+                "options",
+                String.join(",", options),
+                "redirect",
+                redirect,
+                "tls",
+                trusted(),
+                "tls-name",
+                tlsName,
+                "login",
+                login,
+                "login-exempt",
+                loginExempt));
+        settings.values().removeIf(String::isEmpty);
+        daemon.api().post(RouteCommand.PATH, Map.of("Name", name, "URL", url, "Settings", settings));
+        daemon.awaitApplied("proxy");
+        ProxyStatusCommand.print(terminal.out(), daemon.api().get(ProxyCommand.PATH));
+        return CommandLine.ExitCode.OK;
+    }
+
+    private String trusted() throws IOException {
+        if (Set.of("", "public", "unverified").contains(tls)) {
+            return tls;
+        }
+        try (InputStream in = Files.newInputStream(Path.of(tls))) {
+            return TextDecoder.decode(in.readNBytes(FILE_BYTES_MAX));
+        } catch (NoSuchFileException e) {
+            throw new IOException(
+                    "invalid --tls \"" + tls + "\": no such file; expected a PEM file, public or unverified", e);
+        } catch (CharacterCodingException e) {
+            throw new IOException(tls + " is not PEM; convert it with: openssl x509 -inform der -in FILE", e);
+        }
+    }
+}

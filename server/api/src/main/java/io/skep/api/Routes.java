@@ -46,6 +46,7 @@ import io.skep.api.swarm.ImageUpdateEndpoints;
 import io.skep.api.swarm.JobEndpoints;
 import io.skep.api.swarm.NetworkEndpoints;
 import io.skep.api.swarm.NodeEndpoints;
+import io.skep.api.swarm.OwnerFilesEndpoints;
 import io.skep.api.swarm.RotationEndpoints;
 import io.skep.api.swarm.SecretEndpoints;
 import io.skep.api.swarm.ServiceEndpoints;
@@ -113,6 +114,7 @@ public final class Routes {
         new FeatureEndpoints(node).addTo(router);
         new SettingProgressEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(node), node).addTo(router);
+        new OwnerFilesEndpoints(new ClusterProvider(node)).addTo(router);
         new ImageUpdateEndpoints(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         new FollowEndpoints(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         new ProxyEndpoints(
@@ -175,6 +177,7 @@ public final class Routes {
         new FeatureEndpoints(node).addTo(router);
         new SettingProgressEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);
+        OwnerFilesEndpoints.addUnavailableTo(router);
         new ImageUpdateEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new FollowEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new ProxyEndpoints(

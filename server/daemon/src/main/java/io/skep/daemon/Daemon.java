@@ -472,11 +472,11 @@ final class Daemon {
     private int stop() {
         LOG.info("stopping");
         serviceManager.stopping();
+        if (executor != null && proxy != null) {
+            hostShutdown.stopContainersIfNeeded(swarmNode, executor, proxy);
+        }
         if (swarmNode != null) {
             swarmNode.releaseFloatingAddress();
-        }
-        if (executor != null && proxy != null) {
-            hostShutdown.stopContainersIfNeeded(executor, proxy);
         }
         StopSignal.Outcome end = stop.run(this::close, configuration.shutdownTimeout());
         return switch (end) {

@@ -1,10 +1,16 @@
 package io.skep.daemon;
 
 import io.skep.common.EngineException;
+import io.skep.common.Subnet;
+import io.skep.network.floating.ConnectionHold;
+import io.skep.node.NodeRunner;
 import io.skep.proxy.NodeProxy;
 import io.skep.task.EngineExecutor;
+import io.skep.wire.FloatingAddressReport;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,6 +24,9 @@ import org.slf4j.LoggerFactory;
 final class HostShutdown {
     private static final Logger LOG = LoggerFactory.getLogger(HostShutdown.class);
     private static final Duration EXTENSION_PERIOD = Duration.ofSeconds(30);
+
+    /** For the TCP handshakes in progress, and for short requests to published ports. */
+    private static final Duration HANDSHAKE_TIME = Duration.ofMillis(250);
 
     private final ServiceManager serviceManager;
     private final StopSignal stop;
@@ -35,16 +44,19 @@ final class HostShutdown {
     }
 
     /** Returns when the containers have stopped or may keep running, or at a second signal. */
-    void stopContainersIfNeeded(EngineExecutor executor, NodeProxy proxy) {
-        var _ = stop.run(() -> run(executor, proxy), Optional.empty());
+    void stopContainersIfNeeded(@Nullable NodeRunner node, EngineExecutor executor, NodeProxy proxy) {
+        var _ = stop.run(() -> run(node, executor, proxy), Optional.empty());
     }
 
-    private void run(EngineExecutor executor, NodeProxy proxy) {
+    private void run(@Nullable NodeRunner node, EngineExecutor executor, NodeProxy proxy) {
         Thread extender = Thread.ofVirtual().name("extend-timeout").start(this::extendTimeout);
         try {
             if (requested || serviceManager.isHostShuttingDown()) {
                 LOG.info("host shutdown: stopping all containers");
                 try {
+                    if (node != null) {
+                        handOverAddress(node, proxy);
+                    }
                     executor.stopForShutdown();
                 } finally {
                     proxy.shutDown();
@@ -57,6 +69,21 @@ final class HostShutdown {
         } finally {
             extender.interrupt();
         }
+    }
+
+    /** Releases the floating address once the requests that came through it have their responses. */
+    private static void handOverAddress(NodeRunner node, NodeProxy proxy) throws InterruptedException {
+        FloatingAddressReport address = node.floatingAddress();
+        if (address.getHolding()) {
+            try (var _ = ConnectionHold.start(Subnet.address(address.getAddress()))) {
+                Thread.sleep(HANDSHAKE_TIME);
+                proxy.shutDown();
+                node.releaseFloatingAddress();
+            } catch (IOException e) {
+                LOG.warn("host shutdown: failed to hold new connections to the floating address: {}", e.getMessage());
+            }
+        }
+        node.releaseFloatingAddress();
     }
 
     /** A grace period may be longer than the unit's TimeoutStopSec. */

@@ -9,6 +9,7 @@ import io.skep.network.kernel.ReplicaEncryption;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
+import java.nio.file.Path;
 import java.util.List;
 
 /** The part of a node's description that only Skep managers read, such as its feature level and conditions. */
@@ -23,6 +24,7 @@ final class HostReport {
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .setTaskLimit(TaskLimit.ofHeap(Runtime.getRuntime().maxMemory()))
                 .setEncryptsReplicas(ENCRYPTS_REPLICAS)
+                .setRebootReason(RebootCheck.reason(Path.of("/"), System.getProperty("os.version", "")))
                 .addAllRoutes(HostRoutes.read())
                 .addAllHostAddresses(HostAddresses.read())
                 .addAllConditions(

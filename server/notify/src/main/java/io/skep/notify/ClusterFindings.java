@@ -11,6 +11,7 @@ import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.FollowFindings;
 import io.skep.control.explain.ImageUpdateFindings;
 import io.skep.control.explain.ProxyStatus;
+import io.skep.control.explain.RebootFindings;
 import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.explain.StackUpdateFindings;
@@ -49,6 +50,9 @@ public final class ClusterFindings {
         findings.addAll(FollowFindings.of(state, visible));
         findings.addAll(ImageUpdateFindings.of(state, visible, now));
         findings.addAll(failingChannels(visible));
+        if (administrator) {
+            findings.addAll(RebootFindings.of(state));
+        }
         return findings;
     }
 

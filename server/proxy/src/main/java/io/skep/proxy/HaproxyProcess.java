@@ -21,6 +21,7 @@ final class HaproxyProcess {
     private static final String PID_FILE = "haproxy.pid";
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration STOP_POLL = Duration.ofMillis(10);
 
     private final Path directory;
@@ -85,6 +86,20 @@ final class HaproxyProcess {
                 .map(line -> line.substring(line.indexOf(':') + 1).strip())
                 .findFirst()
                 .orElse("see " + log);
+    }
+
+    /** Makes HAProxy close its listeners and idle connections, and waits briefly for its open requests. */
+    void finishRequests() throws IOException, InterruptedException {
+        Optional<Long> current = pid();
+        if (current.isPresent()) {
+            new ProcessBuilder("sh", "-c", "kill -USR1 " + current.get())
+                    .start()
+                    .waitFor();
+            long end = System.nanoTime() + FINISH_TIMEOUT.toNanos();
+            while (isOurs(current.get()) && System.nanoTime() - end < 0) {
+                Thread.sleep(STOP_POLL);
+            }
+        }
     }
 
     /** Kills all processes, which have nothing to save, and waits until they have exited. */

@@ -76,6 +76,7 @@ public final class NodeProxy implements AutoCloseable {
     private volatile Supplier<List<InetAddress>> lanAddresses = List::of;
     private volatile @Nullable Thread thread;
     private volatile boolean serving;
+    private volatile boolean shuttingDown;
     private volatile @Nullable Attempt attempt = new Attempt(OFF, "");
     private boolean closed;
 
@@ -194,6 +195,7 @@ public final class NodeProxy implements AutoCloseable {
 
     /** Stops HAProxy and waits for that, because the host shuts down or Skep is being removed. */
     public void shutDown() throws InterruptedException {
+        shuttingDown = true;
         synchronized (this) {
             turnOff();
             closed = true;
@@ -255,6 +257,9 @@ public final class NodeProxy implements AutoCloseable {
     private boolean reconcile(ProxyConfig config) throws InterruptedException {
         try {
             if (config.equals(OFF)) {
+                if (shuttingDown) {
+                    process.finishRequests();
+                }
                 serving = false;
                 remove();
                 attempt = new Attempt(config, "");

@@ -620,6 +620,14 @@ public enum SkepLabel {
             ADMIN,
             "label keys",
             "the labels that came from `cluster.yaml`"),
+    CLUSTER_REBOOT(
+            "io.skep.cluster.reboot",
+            List.of(SWARM),
+            SKEP,
+            0,
+            ADMIN,
+            "JSON",
+            "the progress of `skep cluster reboot`; it outlasts an interrupted run"),
     CLUSTER_HEARTBEAT(
             "io.skep.cluster.heartbeat",
             List.of(SWARM),

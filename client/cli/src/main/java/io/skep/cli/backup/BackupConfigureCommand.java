@@ -1,5 +1,6 @@
 package io.skep.cli.backup;
 
+import io.skep.cli.cluster.KnownClusters;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.engine.DaemonClient;
@@ -110,6 +111,7 @@ final class BackupConfigureCommand implements Callable<Integer> {
             terminal.out().println("Make the first backup now with: skep backup run");
         }
         ResponseText.printWarnings(terminal, status);
+        KnownClusters.of(terminal).remember(daemon.api());
         return CommandLine.ExitCode.OK;
     }
 

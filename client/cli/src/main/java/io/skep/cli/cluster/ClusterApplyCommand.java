@@ -4,7 +4,6 @@ import io.skep.cli.command.CommandContext;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.apply.Provisioner;
 import io.skep.provision.inventory.Inventory;
-import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.ssh.SshClient;
 import java.io.IOException;
@@ -50,7 +49,7 @@ final class ClusterApplyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Inventory inventory = InventoryReader.read(options.file());
+        Inventory inventory = options.inventory(terminal);
         ClusterProgress progress = new ClusterProgress(terminal);
         Optional<String> context;
         try (var _ = ClusterOptions.directory(terminal, inventory.name()).lock();

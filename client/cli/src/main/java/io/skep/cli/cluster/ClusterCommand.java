@@ -26,6 +26,8 @@ public final class ClusterCommand implements Runnable {
                 .addSubcommand(new ClusterPlanCommand(raw))
                 .addSubcommand(new ClusterApplyCommand(raw))
                 .addSubcommand(new ClusterStatusCommand(raw.escaping()))
+                .addSubcommand(new ClusterConnectCommand(raw))
+                .addSubcommand(new ClusterRebootCommand(raw))
                 .addSubcommand(new ClusterAdoptCommand(raw))
                 .addSubcommand(new ClusterResetCommand(raw));
     }

@@ -6,6 +6,8 @@ import io.skep.cli.engine.DockerConfigDirectory;
 import io.skep.provision.apply.ClusterDirectory;
 import io.skep.provision.apply.DockerContexts;
 import io.skep.provision.host.HostConnector;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SudoPasswords;
 import java.io.IOException;
@@ -33,6 +35,10 @@ final class ClusterOptions {
 
     Path file() {
         return file;
+    }
+
+    Inventory inventory(CommandContext terminal) throws IOException {
+        return InventoryReader.read(file, name -> directory(terminal, name).namedFiles());
     }
 
     SshClient ssh() throws IOException {

@@ -5,7 +5,6 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.JsonFields;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.inventory.Inventory;
-import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.ssh.SshClient;
 import java.io.IOException;
@@ -40,7 +39,7 @@ final class ClusterPlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Inventory inventory = InventoryReader.read(options.file());
+        Inventory inventory = options.inventory(terminal);
         ClusterProgress progress = new ClusterProgress(format.isJson() ? terminal.withOutputOnError() : terminal);
         try (SshClient ssh = options.ssh();
                 ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal))) {

@@ -73,6 +73,7 @@ final class ClusterPlanOptions {
         ClusterDirectory directory = ClusterOptions.directory(terminal, inventory.name());
         String passphrase = terminal.environment().get("SKEP_CA_PASSPHRASE");
         Provisioner.Workstation local = new Provisioner.Workstation(
+                file,
                 directory,
                 new ClusterCertificates(
                         certificates == null ? directory.certificates() : certificates,

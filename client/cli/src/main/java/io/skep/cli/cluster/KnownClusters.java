@@ -1,7 +1,9 @@
 package io.skep.cli.cluster;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.http.ApiClient;
 import io.skep.provision.apply.ClusterDirectory;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,6 +20,15 @@ public record KnownClusters(Path path) {
 
     public ClusterDirectory directory(String cluster) {
         return new ClusterDirectory(path.resolve(cluster));
+    }
+
+    /** Updates this computer's record of a manager's cluster, if it has one. */
+    public void remember(ApiClient manager) throws IOException {
+        for (String name : Objects.requireNonNullElse(path.toFile().list(), new String[0])) {
+            if (directory(name).clusterId().equals(manager.get("/swarm").text("ID"))) {
+                directory(name).remember(manager);
+            }
+        }
     }
 
     /** Returns the sorted names of the clusters whose CA is in their directory. */

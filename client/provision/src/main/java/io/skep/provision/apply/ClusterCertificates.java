@@ -32,7 +32,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A cluster's API certificates, in a directory that {@code skep certs} can use too. The CA's key stays there.
+ * A cluster's API certificates, in a directory that {@code skep certs} can use too.
  *
  * <p>Docker gives every client that it trusts full control, and knows no revocation. So Docker hosts do not trust the
  * CA, but only an intermediate that has signed nothing but the owner's certificate.
@@ -60,6 +60,10 @@ public final class ClusterCertificates {
         this.renewAll = renewAll;
     }
 
+    Path directory() {
+        return directory;
+    }
+
     private boolean exists() {
         return Files.exists(directory.resolve("ca.pem"));
     }
@@ -82,6 +86,10 @@ public final class ClusterCertificates {
 
     /** Classifies a daemon's {@code tlscacert}. Compares the CA's public key, which does not change on renewal. */
     ClientTrust trustOf(String pem) {
+        return trustOf(directory, pem);
+    }
+
+    static ClientTrust trustOf(Path directory, String pem) {
         try {
             X509Certificate own = parse(read(directory, "ca.pem"), "ca.pem").getFirst();
             List<X509Certificate> trusted = parse(pem, "tlscacert");

@@ -4,6 +4,7 @@ import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.TextDecoder;
+import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import io.skep.provision.host.SkepHost;
@@ -29,9 +30,37 @@ import org.jspecify.annotations.Nullable;
 public record ClusterDirectory(Path path) {
     static final String REPOSITORY_PASSWORD = "restic-password";
     static final String BACKUP_KEY = "backup-key.txt";
+    private static final String CLUSTER_ID = "cluster-id";
+    private static final String REPOSITORY = "backup-repository";
 
     public Path certificates() {
         return path.resolve("certs");
+    }
+
+    /** Returns the directory with the copies of the files that the cluster file names. */
+    public Path namedFiles() {
+        return path.resolve("files");
+    }
+
+    /** Records the cluster's ID and its backup repository, which a restore needs when no manager is left to ask. */
+    public void remember(ApiClient manager) throws IOException {
+        Files.writeString(path.resolve(CLUSTER_ID), manager.get("/swarm").text("ID"));
+        Files.writeString(path.resolve(REPOSITORY), manager.find("/skep/backup").text("Location"));
+    }
+
+    /** Returns the recorded ID of the cluster, or an empty string. */
+    public String clusterId() throws IOException {
+        return recorded(CLUSTER_ID);
+    }
+
+    String repository() throws IOException {
+        return recorded(REPOSITORY);
+    }
+
+    private String recorded(String name) throws IOException {
+        return Files.exists(path.resolve(name))
+                ? Files.readString(path.resolve(name)).strip()
+                : "";
     }
 
     /** Keeps other commands from changing the cluster until the result is closed. */

@@ -97,6 +97,22 @@ public final class ClusterHosts implements AutoCloseable {
         return new ManagerApi(driver(host).api());
     }
 
+    /** Logs in to a host again, also one that was left out. */
+    HostDriver reconnect(InventoryHost host) throws IOException {
+        HostDriver previous = drivers.put(host, connector.connect(host.target(), host.engine()));
+        if (previous != null) {
+            previous.api().close();
+        }
+        failures.remove(host);
+        return driver(host);
+    }
+
+    /** Observes all hosts, including those that were left out. */
+    Observation observeAgain() throws IOException {
+        failures.clear();
+        return observe();
+    }
+
     boolean usesProxy(InventoryHost host) throws IOException {
         return connector.usesProxy(host.target());
     }

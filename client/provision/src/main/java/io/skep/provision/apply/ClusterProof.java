@@ -29,7 +29,7 @@ import org.apache.commons.compress.archivers.tar.TarConstants;
  * systemd-socket-activate from read-only mounts, as an unprivileged user.
  */
 final class ClusterProof {
-    private static final String IMAGE = "skep-cluster-probe:1";
+    static final String IMAGE = "skep-cluster-probe:1";
     private static final String FILTER =
             "?filters=" + ApiRequest.encode("{\"label\":[\"" + SkepLabel.CLUSTER_PROBE.key() + "\"]}");
     private static final int PORT = 8080;

@@ -4,6 +4,7 @@ import io.skep.provision.host.DaemonFiles;
 import io.skep.provision.host.GlusterHost;
 import io.skep.provision.host.HostDriver;
 import io.skep.provision.host.HostFacts;
+import io.skep.provision.host.LinuxDockerHost;
 import io.skep.provision.host.LinuxHost;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.InventoryHost;
@@ -54,6 +55,9 @@ public final class ClusterReset {
             progress.status(host.name(), "leaving the cluster");
             driver.api().post("/swarm/leave?force=true", Map.of());
         }
+        if (driver instanceof LinuxDockerHost && swarm != null) {
+            driver.api().deleteIfExists("/images/" + ClusterProof.IMAGE + "?force=true");
+        }
         progress.status(host.name(), host.runsSkep() ? "uninstalling Skep" : "restoring Docker's configuration");
         driver.reset(
                 facts,
@@ -61,6 +65,7 @@ public final class ClusterReset {
                 volumes);
         if (driver instanceof LinuxHost linux) {
             new GlusterHost(linux).unmount();
+            linux.forget();
         }
         progress.status(host.name(), volumes ? "reset" : "reset; volumes kept");
     }

@@ -1,9 +1,14 @@
 package io.skep.provision.apply;
 
+import io.skep.common.Subnet;
 import io.skep.http.ApiClient;
 import io.skep.http.PendingSettings;
+import io.skep.provision.host.LinuxHost;
+import io.skep.provision.plan.ClusterPlan;
+import io.skep.provision.plan.HostPlan;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 
 /** Sets the floating address of a cluster file, and waits until a manager holds it. */
@@ -20,6 +25,35 @@ final class FloatingAddressSetup {
         this.manager = manager;
         this.progress = progress;
         this.timeout = timeout;
+    }
+
+    /** Adds a problem to a plan that would set an address which another device has. */
+    static ClusterPlan probe(ClusterPlan plan, String address, ClusterHosts hosts) throws IOException {
+        if (!plan.steps().containsKey(ClusterPlan.ClusterStep.FLOATING_ADDRESS)
+                || !plan.problems().isEmpty()) {
+            return plan;
+        }
+        for (HostPlan host : plan.hosts()) {
+            if (host.host().isManager()
+                    && hosts.driver(host.host()) instanceof LinuxHost linux
+                    && host.facts().machine().addresses().stream()
+                            .anyMatch(own -> own.subnet().network().contains(Subnet.address(address)))) {
+                String device = linux.neighbor(address);
+                return device.isEmpty()
+                        ? plan
+                        : new ClusterPlan(
+                                plan.hosts(),
+                                plan.failed(),
+                                List.of("floating-address " + address + " is in use by the device with MAC address "
+                                        + device + "; choose an unused address outside the DHCP range"),
+                                plan.warnings(),
+                                plan.steps(),
+                                plan.removals(),
+                                plan.addressPool(),
+                                plan.contexts());
+            }
+        }
+        return plan;
     }
 
     void apply(String address) throws IOException {

@@ -67,9 +67,13 @@ public final class HostTasks {
 
     /** Polls until nothing is pending. A failed request counts as pending, because daemons may be restarting. */
     public static void await(Duration timeout, Pending pending) throws IOException {
+        await(timeout, POLL_PERIOD, pending);
+    }
+
+    static void await(Duration timeout, Duration period, Pending pending) throws IOException {
         long start = System.nanoTime();
         try {
-            var _ = PollLoop.every(POLL_PERIOD).until(_ -> {
+            var _ = PollLoop.every(period).until(_ -> {
                 String reason = reasonOrFailure(pending);
                 if (reason.isEmpty()) {
                     return Optional.of(true);

@@ -9,6 +9,7 @@ import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.StorageSection;
 import io.skep.provision.plan.AddressPlanner;
 import io.skep.provision.plan.ClusterPlan;
@@ -49,6 +50,7 @@ public final class Provisioner {
      * @param timeout how long a node may take to become healthy
      */
     public record Workstation(
+            Path clusterFile,
             ClusterDirectory directory,
             ClusterCertificates certificates,
             DockerContexts contexts,
@@ -89,32 +91,49 @@ public final class Provisioner {
     public ClusterPlan plan() throws IOException {
         Observation observed = hosts.observe();
         ClusterPlan plan = DataRootCheck.extend(AddressCheck.between(hosts).extend(planChanges(observed)), hosts);
+        Inventory.BackupTarget backup = inventory.backup();
+        if (backup != null && backup.sftp() != null && plan.steps().containsKey(ClusterStep.BACKUP_TARGET)) {
+            // Fails on an unreadable file before anything changes.
+            var _ = backup.sftp().request();
+        }
+        plan = FloatingAddressSetup.probe(plan, inventory.floatingAddress(), hosts);
         return ReplicationCheck.on(hosts)
                 .extend(plan, observed.cluster() != null && observed.cluster().replicatesVolumes());
     }
 
-    private ClusterPlan planChanges(Observation observed) throws IOException {
+    private ClusterPlan planHosts(Observation observed, List<SkepPackage> packages) throws IOException {
         ClusterCertificates certificates = local.certificates();
         Set<String> dockerHosts = observed.hosts().entrySet().stream()
                 .filter(host -> !host.getKey().runsSkep())
                 .map(host -> host.getValue().machine().safeName())
                 .collect(Collectors.toSet());
-        List<X509Certificate> ownerChain = certificates.ownerChain();
-        boolean ownerIsCurrent = ownerChain.size() >= (dockerHosts.isEmpty() ? 1 : 2);
+        boolean ownerIsCurrent = !currentOwnerChain(observed).isEmpty();
         LocalState state = new LocalState(
-                local.packages().forHosts(observed.hosts()),
+                packages,
                 certificates::trustOf,
                 certificates.current(dockerHosts),
                 ownerIsCurrent ? local.contexts().current(certificates.client()) : Map.of(),
                 local.contexts().names(false));
-        ClusterPlan plan = ClusterNameCheck.extend(
+        return ClusterNameCheck.extend(
                 contexts.extend(ClusterPlanner.plan(inventory, observed, state, options), state.contexts()),
                 inventory.name(),
                 observed.clusterId(),
                 local.contexts());
+    }
+
+    /** Returns the owner's certificates, or none if they must be issued. Docker hosts need the intermediate. */
+    private List<X509Certificate> currentOwnerChain(Observation observed) throws IOException {
+        List<X509Certificate> chain = local.certificates().ownerChain();
+        return chain.size() >= 2 || observed.hosts().keySet().stream().allMatch(InventoryHost::runsSkep)
+                ? chain
+                : List.of();
+    }
+
+    private ClusterPlan planChanges(Observation observed) throws IOException {
+        ClusterPlan plan = planHosts(observed, local.packages().forHosts(observed.hosts()));
         ApiClient manager = observed.cluster() == null ? null : hosts.manager().api();
         plan = AutomationSetup.extend(plan, inventory.automation(), manager, options.prune());
-        plan = OwnerAccess.extend(plan, manager, ownerIsCurrent ? ownerChain : List.of());
+        plan = OwnerAccess.extend(plan, manager, currentOwnerChain(observed));
         StorageSection storage = inventory.storage();
         return storage == null
                 ? plan
@@ -177,7 +196,34 @@ public final class Provisioner {
             AutomationSetup.apply(
                     inventory.automation(), hosts.manager().api(), options.prune(), progress, local.timeout());
         }
+        storeOwnerFiles();
         new ClusterProof(hosts, progress, local.timeout()).run(plan.hosts());
+        contexts.requireNoDenial();
+        return context;
+    }
+
+    private void storeOwnerFiles() {
+        try {
+            ApiClient manager = hosts.manager().api();
+            local.directory().remember(manager);
+            if (OwnerFiles.collect(
+                            local.clusterFile(),
+                            local.directory(),
+                            local.certificates().directory())
+                    .store(manager)) {
+                progress.note(
+                        "The managers now keep the cluster file and its keys, for skep cluster connect on another computer.");
+            }
+        } catch (IOException e) {
+            progress.note("warning: failed to store the files for skep cluster connect: " + e.getMessage()
+                    + "; back up " + local.directory().path());
+        }
+    }
+
+    /** Writes and tests the docker contexts, and changes no daemon. Returns one that reaches a manager. */
+    public Optional<String> connect() throws IOException {
+        ClusterPlan plan = planHosts(hosts.observe(), List.of());
+        Optional<String> context = contexts.apply(plan, plan.hosts());
         contexts.requireNoDenial();
         return context;
     }
@@ -364,7 +410,7 @@ public final class Provisioner {
         }
     }
 
-    private Map<String, String> repository(Inventory.BackupTarget backup) throws IOException {
+    private Map<String, Object> repository(Inventory.BackupTarget backup) throws IOException {
         Map<String, String> variables = backup.repository().startsWith("s3:") ? local.variables() : Map.of();
         String password = local.variables().getOrDefault("RESTIC_PASSWORD", "");
         if (password.isBlank()) {
@@ -373,12 +419,21 @@ public final class Provisioner {
             progress.note("The password of the backup repository is in " + file
                     + ". Keep a copy: nothing can be restored without it.");
         }
-        return Map.of(
-                "Location", backup.repository(),
-                "Password", password.strip(),
-                "S3AccessKeyID", variables.getOrDefault("AWS_ACCESS_KEY_ID", ""),
-                "S3SecretAccessKey", variables.getOrDefault("AWS_SECRET_ACCESS_KEY", ""),
-                "S3Region", variables.getOrDefault("AWS_DEFAULT_REGION", ""));
+        Map<String, Object> repository = new HashMap<>(Map.of(
+                "Location",
+                backup.repository(),
+                "Password",
+                password.strip(),
+                "S3AccessKeyID",
+                variables.getOrDefault("AWS_ACCESS_KEY_ID", ""),
+                "S3SecretAccessKey",
+                variables.getOrDefault("AWS_SECRET_ACCESS_KEY", ""),
+                "S3Region",
+                variables.getOrDefault("AWS_DEFAULT_REGION", "")));
+        if (backup.sftp() != null) {
+            repository.putAll(backup.sftp().request());
+        }
+        return repository;
     }
 
     private void printWarnings(JsonView response) {

@@ -16,7 +16,10 @@ final class RestoreInstructions {
                 + " is ready. Restore the cluster state, and then apply again:\n  skep backup restore "
                 + source(inventory, directory) + " --context " + inventory.name() + " --advertise-addr "
                 + manager.address()
-                + "\n  skep cluster apply\nAll changes since that backup are lost; --dry-run previews the restore.";
+                + "\n  skep cluster apply\nAll changes since that backup are lost; --dry-run previews the restore."
+                + (inventory.backup() != null
+                        ? ""
+                        : "\nA repository from skep backup configure needs --repository, its password and the same credentials.");
     }
 
     private static String source(Inventory inventory, ClusterDirectory directory) throws IOException {
@@ -24,12 +27,23 @@ final class RestoreInstructions {
         if (backup != null) {
             Path password = directory.path().resolve(ClusterDirectory.REPOSITORY_PASSWORD);
             return "--repository " + ShellWords.quote(backup.repository()) + " --password-file "
-                    + (Files.exists(password) ? quote(password) : "FILE");
+                    + (Files.exists(password) ? quote(password) : "FILE")
+                    + fileOption("--ssh-key", backup, "ssh-key-file")
+                    + fileOption("--ssh-known-hosts", backup, "known-hosts-file");
+        }
+        String repository = directory.repository();
+        if (!repository.isEmpty()) {
+            return "--repository " + ShellWords.quote(repository);
         }
         Path file = directory.latestBackup();
         return file == null
                 ? "BACKUP-FILE --identity KEY-FILE"
                 : quote(file) + " --identity " + quote(directory.path().resolve(ClusterDirectory.BACKUP_KEY));
+    }
+
+    private static String fileOption(String option, Inventory.BackupTarget backup, String key) {
+        Path file = backup.sftp() == null ? null : backup.sftp().fileOf(key);
+        return file == null ? "" : " " + option + " " + quote(file);
     }
 
     private static String quote(Path file) {

@@ -1,9 +1,7 @@
 package io.skep.provision.apply;
 
-import io.skep.http.ApiClient;
 import io.skep.provision.host.HostDriver;
 import io.skep.provision.host.SkepHost;
-import io.skep.provision.host.SwarmFacts;
 import io.skep.provision.plan.ClusterNode;
 import io.skep.provision.plan.HostPlan;
 import io.skep.provision.plan.HostStep;
@@ -12,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 
 /**
@@ -20,8 +17,6 @@ import java.util.Objects;
  * workers. The first node that does not come back ends the run, after its rollback.
  */
 final class RollingRestart {
-    /** A daemon must stay healthy for this long, to detect a crash shortly after startup. */
-    private static final Duration STABLE = Duration.ofSeconds(2);
 
     private final ClusterHosts hosts;
     private final ClusterCertificates certificates;
@@ -140,63 +135,14 @@ final class RollingRestart {
      * the others only need to be reachable.
      */
     private void awaitSpareManager(HostPlan host) throws IOException {
-        HostTasks.await(timeout, () -> quorumProblem(host, hosts.manager().nodes()));
-    }
-
-    /** Returns why the host must not restart now, or an empty string. */
-    static String quorumProblem(HostPlan host, List<ClusterNode> nodes) {
-        List<ClusterNode> managers =
-                nodes.stream().filter(ClusterNode::raftMember).toList();
-        List<ClusterNode> others = managers.stream()
-                .filter(node -> !node.id().equals(host.facts().nodeId()))
-                .toList();
-        List<String> missing = others.stream()
-                .filter(node -> !node.reachable())
-                .map(ClusterNode::hostname)
-                .toList();
-        boolean safe = others.size() == managers.size()
-                || missing.isEmpty()
-                || others.size() - missing.size() > managers.size() / 2;
-        return safe
-                ? ""
-                : "a restart would break the quorum, because these managers are unreachable: "
-                        + String.join(", ", missing);
+        HostTasks.await(
+                timeout,
+                () -> RestartChecks.quorumProblem(
+                        host.facts().nodeId(), hosts.manager().nodes()));
     }
 
     private void awaitHealthy(HostPlan host) throws IOException {
-        long[] healthySince = {System.nanoTime()};
-        HostTasks.await(timeout.plus(STABLE), () -> {
-            long since = healthySince[0];
-            String reason = "failed";
-            try {
-                reason = unhealthy(host);
-            } finally {
-                if (!reason.isEmpty()) {
-                    healthySince[0] = System.nanoTime();
-                }
-            }
-            return reason.isEmpty() && System.nanoTime() - since < STABLE.toNanos()
-                    ? "the daemon does not stay healthy"
-                    : reason;
-        });
-    }
-
-    private String unhealthy(HostPlan host) throws IOException {
-        ApiClient api = hosts.driver(host.host()).api();
-        SwarmFacts swarm = SwarmFacts.read(api);
-        if (swarm.state().equals("locked")) {
-            api.post("/swarm/unlock", Map.of("UnlockKey", unlockKey));
-        }
-        if (!swarm.state().equals("active")
-                || !swarm.nodeId().equals(host.facts().nodeId())) {
-            return "the node's swarm state is " + swarm.state();
-        }
-        ClusterNode node = hosts.manager().node(swarm.nodeId());
-        // Query a manager directly: it serves reads only after it has applied all committed entries.
-        return node.isHealthy()
-                        && (!node.manager()
-                                || new ManagerApi(api).node(node.id()).isHealthy())
-                ? ""
-                : "the node is not ready and reachable";
+        new RestartChecks(hosts, unlockKey, timeout)
+                .awaitHealthy(host.host(), host.facts().nodeId());
     }
 }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,9 @@ public final class HostConnector {
     private final SudoPasswords passwords;
     private final Consumer<String> notices;
     private final InstantSource clock;
+
+    /** So that a host asks for its sudo password once. */
+    private final Map<SshTarget, RootShell> shells = new ConcurrentHashMap<>();
 
     /** Creates a connector. {@code notices} receives a line for the user whenever a host starts to wait. */
     public HostConnector(SshClient ssh, SudoPasswords passwords, Consumer<String> notices, InstantSource clock) {
@@ -44,7 +48,9 @@ public final class HostConnector {
         RootShell shell;
         boolean runsDocker;
         try {
-            shell = RootShell.login(ssh, target, passwords, hostNotices);
+            RootShell known = shells.get(target);
+            shell = known != null ? known : RootShell.login(ssh, target, passwords, hostNotices);
+            shells.put(target, shell);
             runsDocker = shell.run(RUNS_DOCKER, Map.of(), Duration.ofMinutes(1)).contains("docker");
         } catch (IOException e) {
             // Test for Windows after any error, not only a missing sh, because Git for Windows provides sh.

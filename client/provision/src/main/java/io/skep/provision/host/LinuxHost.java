@@ -136,6 +136,33 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
         };
     }
 
+    /** Returns the MAC address of the device that has an address on this host's LAN, or an empty string. */
+    public final String neighbor(String address) throws IOException {
+        return run(LinuxScript.neighbor(address)).strip();
+    }
+
+    /** Returns the ID that the kernel generates at each boot. */
+    public final String bootId() throws IOException {
+        return run(LinuxScript.bootId()).strip();
+    }
+
+    /** Starts a reboot, unless the host has rebooted since it had this boot ID. */
+    public final void reboot(String bootId) throws IOException {
+        api.close();
+        run(LinuxScript.reboot(bootId));
+    }
+
+    /** Upgrades the distribution's packages. */
+    public final void upgradeSystem() throws IOException {
+        api.close();
+        run(LinuxScript.upgradeSystem());
+    }
+
+    /** Removes the files of {@code skep cluster} itself, as the last step of a reset. */
+    public final void forget() throws IOException {
+        run(LinuxScript.forget());
+    }
+
     @Override
     public final void openFirewall(HostFacts facts, String link, List<FirewallRule> rules) throws IOException {
         run(LinuxScript.openFirewall(facts.machine(), link, rules));

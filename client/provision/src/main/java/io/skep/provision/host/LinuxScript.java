@@ -62,6 +62,26 @@ final class LinuxScript {
                                 ports.stream().map(PeerResponses.PeerPort::line).toList()));
     }
 
+    static LinuxScript neighbor(String address) throws IOException {
+        return load("neighbor").set("ADDRESS", address);
+    }
+
+    static LinuxScript bootId() throws IOException {
+        return load("read").set("FILE", "/proc/sys/kernel/random/boot_id");
+    }
+
+    static LinuxScript reboot(String bootId) throws IOException {
+        return load("reboot").set("BOOT_ID", bootId);
+    }
+
+    static LinuxScript upgradeSystem() throws IOException {
+        return load("packages", "upgrade-system");
+    }
+
+    static LinuxScript forget() throws IOException {
+        return load("forget");
+    }
+
     static LinuxScript socketAccess() throws IOException {
         return load("socket-access");
     }

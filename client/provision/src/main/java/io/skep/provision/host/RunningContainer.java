@@ -18,7 +18,7 @@ public record RunningContainer(String name, AfterRestart afterRestart) {
         REPLACED
     }
 
-    static List<RunningContainer> list(ApiClient api) throws IOException {
+    public static List<RunningContainer> list(ApiClient api) throws IOException {
         List<RunningContainer> containers = new ArrayList<>();
         for (JsonView listed : api.list("/containers/json")) {
             JsonView container = api.find("/containers/" + ApiRequest.encode(listed.text("Id")) + "/json");

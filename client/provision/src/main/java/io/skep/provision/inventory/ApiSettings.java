@@ -30,13 +30,14 @@ import org.jspecify.annotations.Nullable;
  * {@link #request}.
  */
 public final class ApiSettings {
-    private static final int FILE_BYTES_MAX = 256 << 10;
+    static final int FILE_BYTES_MAX = 256 << 10;
 
     private interface Value {
         Object read() throws IOException;
     }
 
     private final Mapping source;
+    private final Map<String, Path> files = new LinkedHashMap<>();
     private final List<String> keys = new ArrayList<>();
     private final Map<String, Value> fields = new LinkedHashMap<>();
 
@@ -46,6 +47,11 @@ public final class ApiSettings {
 
     public YamlPosition position() {
         return source.position();
+    }
+
+    /** Returns the file that a key names, or null. */
+    public @Nullable Path fileOf(String key) {
+        return files.get(key);
     }
 
     /** Returns the request body, which includes credentials. */
@@ -102,6 +108,11 @@ public final class ApiSettings {
             String name = value.asText(key);
             if (name.contains("\n")) {
                 throw value.position().error("invalid " + key + ": expected the name of a file, not its content");
+            }
+            try {
+                files.put(key, NamedFiles.path(name, value.position()));
+            } catch (InvalidPathException e) {
+                throw value.position().error("failed to read " + name + ": " + e.getMessage());
             }
             fields.put(field, () -> normalize.apply(read(name, value.position())));
         }
@@ -165,10 +176,7 @@ public final class ApiSettings {
 
     private static String read(String name, YamlPosition position) throws YamlException {
         String cause;
-        try (InputStream in = Files.newInputStream(
-                name.startsWith("~/")
-                        ? Path.of(System.getProperty("user.home"), name.substring(2))
-                        : Path.of(position.file()).resolveSibling(name))) {
+        try (InputStream in = Files.newInputStream(NamedFiles.path(name, position))) {
             byte[] bytes = in.readNBytes(FILE_BYTES_MAX + 1);
             if (bytes.length <= FILE_BYTES_MAX) {
                 return TextDecoder.decode(bytes);

@@ -26,6 +26,10 @@ public record Inventory(
      * The restic repository for backups.
      *
      * @param schedule the schedule and retention that the file sets, by the field names of {@code /skep/backup}
+     * @param sftp the credentials of an SFTP repository, or null
      */
-    public record BackupTarget(String repository, Map<String, Long> schedule) {}
+    public record BackupTarget(
+            String repository,
+            Map<String, Long> schedule,
+            @Nullable ApiSettings sftp) {}
 }

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,17 @@ public final class InventoryReader {
             throw new IOException(
                     file + " does not exist; create it with \"skep cluster init HOST...\", or name another with -f", e);
         }
+    }
+
+    /** Reads a file with the copies of its {@link NamedFiles}, whose directory depends on the cluster's name. */
+    public static Inventory read(Path file, Function<String, Path> copies) throws IOException {
+        Path directory = copies.apply(read(file).name());
+        return parse(NamedFiles.withCopies(YamlReader.read(file), directory));
+    }
+
+    /** Reads the content of a file, which error messages call {@code name}. */
+    public static Inventory read(String name, byte[] content) throws IOException {
+        return parse(YamlReader.parse(name, content));
     }
 
     /** Returns why a cluster name is invalid, or null if it is valid. */
@@ -293,8 +305,16 @@ public final class InventoryReader {
     }
 
     private static Inventory.BackupTarget backup(Mapping backup) throws YamlException {
-        backup.allowOnly(
-                List.of("repository", "every", "start", "keep-last", "keep-daily", "keep-weekly", "keep-monthly"));
+        backup.allowOnly(List.of(
+                "repository",
+                "every",
+                "start",
+                "keep-last",
+                "keep-daily",
+                "keep-weekly",
+                "keep-monthly",
+                "ssh-key-file",
+                "known-hosts-file"));
         String repository = backup.require("repository").asText("repository");
         YamlPosition position = backup.require("repository").position();
         if (URL_WITH_PASSWORD.matcher(repository).find()) {
@@ -335,6 +355,17 @@ public final class InventoryReader {
                         .error("invalid start \"" + text + "\": expected a time of day in UTC such as 03:00");
             }
         }
-        return new Inventory.BackupTarget(repository, schedule);
+        if (backup.get("ssh-key-file") == null && backup.get("known-hosts-file") == null) {
+            return new Inventory.BackupTarget(repository, schedule, null);
+        }
+        if (!repository.startsWith("sftp:")) {
+            throw position.error("ssh-key-file and known-hosts-file need an sftp: repository");
+        }
+        return new Inventory.BackupTarget(
+                repository,
+                schedule,
+                new ApiSettings(backup)
+                        .file("ssh-key-file", "SSHPrivateKey")
+                        .file("known-hosts-file", "SSHKnownHosts"));
     }
 }

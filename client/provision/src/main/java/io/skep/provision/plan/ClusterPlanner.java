@@ -62,6 +62,12 @@ public final class ClusterPlanner {
             warnings.add("the hosts use a part of " + AddressPlanner.DEFAULT_POOL
                     + ", so overlay networks get subnets of " + pool);
         }
+        if (hosts.stream()
+                .anyMatch(host -> host.settings().values().get("lan-domain") instanceof String domain
+                        && domain.matches("(?i)(.*\\.)?local\\.?"))) {
+            warnings.add(
+                    "lan-domain: most devices resolve names under .local with mDNS, and never ask the cluster's DNS; use a domain such as home or internal");
+        }
         long managers =
                 inventory.hosts().stream().filter(InventoryHost::isManager).count();
         if (managers % 2 == 0) {
@@ -129,9 +135,9 @@ public final class ClusterPlanner {
             }
         }
         if (!ca.isBlank() && !options.replaceCa() && local.trust().apply(ca) == LocalState.ClientTrust.FOREIGN) {
-            problems.add(
-                    name + ": its API trusts a CA that is not on this computer; name that CA's directory with --certs,"
-                            + " or lock out its clients with --replace-ca");
+            problems.add(name + ": its API trusts a CA that is not on this computer; get it with skep cluster connect,"
+                    + " name that CA's directory with --certs,"
+                    + " or lock out its clients with --replace-ca");
         }
     }
 

@@ -38,7 +38,7 @@ final class FloatingAddressPlanner {
                         + inventory.name());
     }
 
-    /** Checks the address against the hosts. Only a running manager can probe for other devices. */
+    /** Checks the address against the hosts. A later step probes for other devices. */
     Optional<String> problem() {
         if (step().isEmpty()) {
             return Optional.empty();

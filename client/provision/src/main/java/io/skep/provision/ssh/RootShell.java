@@ -23,6 +23,15 @@ public final class RootShell {
         }
     }
 
+    /** Signals that the connection failed, so a script may or may not have run. */
+    public static final class ConnectionLostException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        ConnectionLostException(String cause) {
+            super("the ssh connection failed: " + cause);
+        }
+    }
+
     private final SshClient ssh;
     private final SshTarget target;
     private final Sudo sudo;
@@ -60,7 +69,7 @@ public final class RootShell {
             throws IOException {
         SshProcess.Result result = open(script, variables).finish(input, timeout);
         if (result.exitCode() == SshProcess.CONNECTION_FAILED) {
-            throw new IOException("the ssh connection failed: " + result.errors());
+            throw new ConnectionLostException(result.errors());
         }
         if (result.exitCode() != 0) {
             throw new IOException(
@@ -79,7 +88,7 @@ public final class RootShell {
                 process.output().write(sudo.preamble());
                 process.output().flush();
                 if (!skipPreamble(process.input())) {
-                    throw new IOException("the ssh connection failed: " + process.errorOutput());
+                    throw new ConnectionLostException(process.errorOutput());
                 }
                 process.output().write(Sudo.encode(withVariables(script, variables)));
                 process.output().flush();

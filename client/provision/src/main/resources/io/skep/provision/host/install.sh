@@ -17,6 +17,7 @@ sync "$state/installing" "$state"
 before=$(systemctl show --value -p InvocationID skepd.service)
 systemctl reset-failed skepd.service skepd.socket 2>/dev/null || true
 
+[ -d "$home.previous" ] || install_recommended
 if [ "$FORMAT" = deb ]; then
   mask_new_haproxy
   # apt adds the recommended packages to a new installation; without a mirror, what the host has must do.

@@ -30,8 +30,30 @@ apt_install() {
 # skepd runs HAProxy itself. Masked beforehand, the package's own unit never starts, even if this run is interrupted.
 mask_new_haproxy() {
   case $PACKAGES in
-    *haproxy*) quietly systemctl mask haproxy.service ;;
+    *haproxy*) touch "$state/skepd.masked-haproxy" && quietly systemctl mask haproxy.service ;;
   esac
+}
+
+# Installs the recommended programs by name, because apt may be set to skip recommendations. Skep starts without them.
+install_recommended() {
+  has apt-get || return 0
+  missing=
+  for program in crun restic git; do has "$program" || missing="$missing $program"; done
+  has tini || has catatonit || missing="$missing tini"
+  has ssh || missing="$missing openssh-client"
+  has update-ca-certificates || missing="$missing ca-certificates"
+  [ -n "$missing" ] || return 0
+  when_unlocked apt-get update || true
+  available=
+  for package in $missing; do
+    if apt-cache policy "$package" 2>/dev/null | grep -q 'Candidate: [0-9]'; then
+      available="$available $package"
+    else
+      notice "warning: apt does not have the recommended package $package"
+    fi
+  done
+  # shellcheck disable=SC2086
+  [ -z "$available" ] || apt_install $available 2>/dev/null || notice "warning: failed to install the recommended packages$available"
 }
 
 # Installs the packages in PACKAGES, which have Debian's names.

@@ -60,7 +60,8 @@ final class RollingRestartTest {
     void delaysTheFirstNodeIfTheQuorumNeedsIt(String roles, String awaited) throws IOException {
         PlanScenario cluster = cluster(roles);
 
-        assertThat(RollingRestart.quorumProblem(cluster.plan("").hosts().getFirst(), cluster.nodes()))
+        assertThat(RestartChecks.quorumProblem(
+                        cluster.plan("").hosts().getFirst().facts().nodeId(), cluster.nodes()))
                 .isEqualTo(
                         awaited.isEmpty()
                                 ? ""

@@ -56,7 +56,9 @@ final class InventoryReaderTest {
         assertThat(inventory.daemon()).isEqualTo(Map.of("lan-domain", "home"));
         assertThat(inventory.backup())
                 .isEqualTo(new Inventory.BackupTarget(
-                        "sftp:me@nas:/b", Map.of("IntervalSeconds", 5400L, "OffsetSeconds", 10_800L, "KeepLast", 2L)));
+                        "sftp:me@nas:/b",
+                        Map.of("IntervalSeconds", 5400L, "OffsetSeconds", 10_800L, "KeepLast", 2L),
+                        null));
     }
 
     @Test

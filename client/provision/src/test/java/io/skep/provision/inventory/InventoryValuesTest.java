@@ -65,7 +65,7 @@ final class InventoryValuesTest {
             """)
     void readsBackupSchedules(String setting, String field, long value) throws YamlException {
         assertThat(read("elm", "backup: {repository: /b, " + setting + "}").backup())
-                .isEqualTo(new Inventory.BackupTarget("/b", Map.of(field, value)));
+                .isEqualTo(new Inventory.BackupTarget("/b", Map.of(field, value), null));
     }
 
     @ParameterizedTest

@@ -85,7 +85,7 @@ final class HostChecksTest {
             ``             | addresses: [eth0 192.168.1.11/24]        | it has the same address as oak (192.168.1.11); set "advertise" to the address that the other nodes reach
             ``             | node: worker, nodeId: oak                | it has the same node ID as oak (oak); on the clone run: skep swarm leave --force (with Docker Engine: docker swarm leave)
             ``             | node: removed, swarmCa: other            | it is in another swarm; run skep swarm leave there (with Docker Engine: docker swarm leave), or remove it from the file
-            ``             | clientCa: other                          | its API trusts a CA that is not on this computer; name that CA's directory with --certs, or lock out its clients with --replace-ca
+            ``             | clientCa: other                          | its API trusts a CA that is not on this computer; get it with skep cluster connect, name that CA's directory with --certs, or lock out its clients with --replace-ca
             """)
     void rejects(String entry, String facts, String problem) throws IOException {
         assertThat(problems(entry, facts)).containsExactly("elm: " + problem);

@@ -162,6 +162,8 @@ public final class FeatureGate {
             case ROTATE_DATA ->
                 RotationCommands.changesVersion(state, command.getRotateData()) ? of(command.getRotateData()) : null;
             case UPDATE_BALANCE -> of(command.getUpdateBalance());
+            // Older managers keep the unknown field, so an upgrade with skep cluster apply still allows a downgrade.
+            case SET_OWNER_FILES -> null;
             case SET_FLOATING_ADDRESS ->
                 command.getSetFloatingAddress().getAddress().isEmpty()
                         ? null

@@ -212,6 +212,8 @@ final class RoutePermissions {
                 "POST /skep/network/rotate-keys",
                 "POST /skep/volume-policy",
                 "PUT /skep/updates/defaults",
+                "GET /skep/owner-files",
+                "POST /skep/owner-files",
                 "GET /skep/address",
                 "POST /skep/address",
                 "DELETE /skep/address",

@@ -27,7 +27,7 @@ final class AddressApplyFaultsTest {
 
             cluster.write("floating-address: " + lab.network().gateway(), entry);
             assertThat(cluster.apply(1, packages)).contains("is in use by the device");
-            assertThat(cluster.nodes()).containsExactly(host.name() + " Ready manager");
+            assertThat(host.shell("command -v skepd").out()).isEmpty();
 
             String address = lab.net() + ".200";
             cluster.write("floating-address: " + address, entry);

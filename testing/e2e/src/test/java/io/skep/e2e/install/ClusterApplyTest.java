@@ -121,6 +121,7 @@ final class ClusterApplyTest {
     @Order(2)
     void changesNothingTheSecondTime() {
         List<String> before = daemonStarts();
+        laptop.run(0, "rm -r .skep .docker cluster.yaml; skep cluster connect " + name(2));
 
         assertThat(laptop.apply(0, "")).startsWith("No changes.");
 

@@ -28,6 +28,11 @@ public final class DebianHost {
         this.host = host;
     }
 
+    /** Lets the host come back after {@code systemctl reboot}. Must precede {@link #boot}. */
+    void allowReboots() {
+        Shell.run("touch", directory().resolve("rebootable").toString()).expect();
+    }
+
     /** Starts systemd and sshd, and Docker Engine if the host is to have it. */
     public void boot(boolean withDocker) {
         String number = String.valueOf(host.number());
@@ -68,6 +73,8 @@ public final class DebianHost {
                 printf '%%s\\n' 'Defaults env_keep += SKEP_TRAIN' 'pi ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/pi
                 systemctl set-environment SKEP_TRAIN=no %s=%s
                 systemctl start ssh.service
+                [ ! -e rebootable ] || systemctl add-wants multi-user.target ssh.service systemd-journal-flush.service
+                [ ! -e rebootable ] || journalctl --flush
                 """.formatted(LeakReports.DETECTION.getKey(), LeakReports.DETECTION.getValue()))
                 .expect();
         if (withDocker) {

@@ -30,6 +30,7 @@ public final class DebianLab implements AutoCloseable {
     private final Lab network;
     private final Path laptop;
     private final List<DebianHost> hosts = new ArrayList<>();
+    private boolean rebootable;
 
     /** Creates a lab without hosts; the parameter is that of {@link Lab#Lab(String)}. */
     public DebianLab(String prefix) throws IOException {
@@ -85,6 +86,11 @@ public final class DebianLab implements AutoCloseable {
         return network.net();
     }
 
+    /** Lets the hosts that are added from now on reboot, within their namespaces. */
+    public void allowReboots() {
+        rebootable = true;
+    }
+
     /** Boots hosts without Docker, in parallel. */
     public List<DebianHost> addBare(int... numbers) {
         return add(false, numbers);
@@ -99,6 +105,9 @@ public final class DebianLab implements AutoCloseable {
         List<DebianHost> added = Arrays.stream(numbers)
                 .mapToObj(number -> new DebianHost(this, network.add(number)))
                 .toList();
+        if (rebootable) {
+            added.forEach(DebianHost::allowReboots);
+        }
         added.forEach(host -> addSshName(host.name(), host.address()));
         CompletableFuture.allOf(added.stream()
                         .map(host ->

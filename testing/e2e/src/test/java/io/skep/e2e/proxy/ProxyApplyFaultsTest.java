@@ -46,6 +46,9 @@ final class ProxyApplyFaultsTest {
             cluster.write("lan-domain: home\nproxy: false", entry);
             cluster.apply(0, packages);
             assertThat(host.shell("ss -Hltn sport = :443").expect()).isEmpty();
+
+            cluster.run(0, "skep cluster reset --yes");
+            assertThat(host.shell("systemctl is-enabled haproxy").out()).contains("disabled");
         }
     }
 

@@ -1,0 +1,45 @@
+package io.skep.provision.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.common.JsonView;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class RollingRebootTest {
+    private static final Set<String> ALL = Set.of("oak", "elm", "ash");
+
+    @ParameterizedTest
+    @CsvSource({
+        "in-sync, oak, false",
+        "off, oak, false",
+        "syncing, oak, true",
+        "syncing, elm, true",
+        "syncing, ash, false",
+        "alone, oak, true",
+        "promoting, elm, true"
+    })
+    void bothNodesOfAVolumeWaitUntilItIsInSync(String state, String node, boolean waits) {
+        JsonView volume = new JsonView(
+                Map.of("Name", "db", "NodeID", "oak", "Replication", Map.of("State", state, "StandbyID", "elm")));
+
+        assertThat(RebootImpact.volumeObstacle(List.of(volume), node).contains("db is not in sync"))
+                .isEqualTo(waits);
+    }
+
+    @Test
+    void onlyTheSameRequestContinuesARun() {
+        RebootJournal run = new RebootJournal(Set.of("oak", "elm"), Set.of("elm"), false, null);
+
+        assertThat(run.forCommand(Set.of(), ALL, false)).isEqualTo(run);
+        assertThat(run.forCommand(run.hosts(), ALL, false)).isEqualTo(run);
+        assertThat(run.forCommand(Set.of("oak"), ALL, false).pending()).containsExactly("oak");
+        assertThat(run.forCommand(Set.of(), ALL, true).pending()).isEqualTo(ALL);
+        assertThat(RebootJournal.NONE.forCommand(Set.of(), ALL, false).pending())
+                .isEqualTo(ALL);
+    }
+}

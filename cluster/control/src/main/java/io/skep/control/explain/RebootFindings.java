@@ -1,0 +1,48 @@
+package io.skep.control.explain;
+
+import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.explain.StatusFinding.Category;
+import io.skep.control.explain.StatusFinding.Severity;
+import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The notices about hosts that need a reboot, and about an unfinished {@code skep cluster reboot}. */
+public final class RebootFindings {
+    private RebootFindings() {}
+
+    public static List<StatusFinding> of(ClusterState state) {
+        List<StatusFinding> findings = new ArrayList<>();
+        Cluster cluster = state.cluster();
+        if (cluster != null && cluster.getSpec().getAnnotations().containsLabels(SkepLabel.CLUSTER_REBOOT.key())) {
+            findings.add(notice(
+                            Subject.CLUSTER,
+                            "a reboot of the hosts is in progress",
+                            "if it was interrupted, finish it\nskep cluster reboot")
+                    .silent());
+        }
+        for (Node node : state.nodes().values()) {
+            String reason = node.getDescription().getRebootReason();
+            if (!reason.isEmpty() && node.getStatus().getState() == NodeStatus.State.READY) {
+                findings.add(notice(
+                        Subject.of(node),
+                        "a reboot is due: " + reason,
+                        "reboot it; without a name, all hosts reboot in turn\nskep cluster reboot "
+                                + ShellWords.quote(DisplayFormat.name(node))));
+            }
+        }
+        return findings;
+    }
+
+    private static StatusFinding notice(Subject subject, String message, String fix) {
+        return new StatusFinding(
+                        Severity.NOTICE, Category.CONDITION, subject, message, List.of(), StatusFinding.hints(fix))
+                .withKey("reboot");
+    }
+}

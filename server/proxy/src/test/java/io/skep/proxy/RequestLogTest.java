@@ -92,8 +92,8 @@ class RequestLogTest {
         int start = manual.indexOf("[Definition]");
         String filter = manual.substring(start, manual.indexOf("```", start));
         assertThat(fail2ban(filter)).isEmpty();
-        // Without a backend, only redirects are at hand.
-        assertThat(fail2ban(filter.replace("40[13]", "308")))
+        // Without a backend, only redirects are at hand; newer HAProxy versions reject the forged name.
+        assertThat(fail2ban(filter.replace("40[13]", "(?:308|400)")))
                 .hasSize(3)
                 .allMatch(found -> found.startsWith("127.0.0.1 "))
                 .allMatch(found -> Math.abs(Double.parseDouble(found.substring(10))

@@ -69,6 +69,10 @@ public final class HostCertificates {
         }
     }
 
+    public List<X509Certificate> roots() throws IOException {
+        return List.copyOf(current().roots());
+    }
+
     private synchronized TrustStore current() throws IOException {
         Optional<Path> bundle = bundles.stream().filter(Files::isRegularFile).findFirst();
         String version = "";

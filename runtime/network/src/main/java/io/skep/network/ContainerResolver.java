@@ -59,6 +59,15 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
         return Optional.empty();
     }
 
+    /** The kernel keeps a macvlan or ipvlan interface from reaching its own host. */
+    @Override
+    public Optional<InetAddress> proxyAddress(String name) {
+        return networks.proxyAddress(name)
+                .filter(_ -> client.endpoints().stream()
+                        .flatMap(own -> store.byName(own.getNetworkName()).stream())
+                        .noneMatch(LocalNetwork::usesSubInterfaces));
+    }
+
     /** Resolves an alias that this container gave to another with {@code --link}. */
     private Optional<List<InetAddress>> linked(SandboxEndpoint own, String name) {
         for (String link : own.getSettings().getLinksList()) {

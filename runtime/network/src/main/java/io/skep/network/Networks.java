@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,6 +79,7 @@ public final class Networks implements AutoCloseable {
     private volatile @Nullable ClusterNetworks cluster;
     private final Map<String, TaskDnsNames> taskNames = new ConcurrentHashMap<>();
     private volatile SwarmNetworkAttacher attacher = SwarmNetworkAttacher.NONE;
+    private volatile Function<String, Optional<InetAddress>> proxyNames = _ -> Optional.empty();
 
     /**
      * Loads all network records. The host is not changed before {@link #recover}.
@@ -195,6 +197,15 @@ public final class Networks implements AutoCloseable {
 
     Optional<TaskDnsNames> taskNames(String containerName) {
         return Optional.ofNullable(taskNames.get(containerName));
+    }
+
+    /** Sets the lookup of the names that this node's HTTPS proxy serves. */
+    public void setProxyNames(Function<String, Optional<InetAddress>> lookup) {
+        proxyNames = lookup;
+    }
+
+    Optional<InetAddress> proxyAddress(String name) {
+        return proxyNames.apply(name);
     }
 
     public SandboxIsolation isolation() {

@@ -2,31 +2,115 @@ package io.skep.acme;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.ControlCharacters;
+import io.skep.common.HostAndPort;
 import io.skep.control.certificate.CertificateNeed;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.CertificateStep;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AcmeRequest;
+import io.skep.wire.AcmeSettings;
 import io.skep.wire.CertificateFailure;
 import io.skep.wire.CertificateOutcome;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.ProxyIssuers;
 import io.skep.wire.Secret;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Performs the steps that need the ACME client, and logs their outcomes. */
-final class AcmeIssuer {
+/**
+ * Performs the steps that need the ACME client, one per name at a time, and logs their outcomes. The client's process
+ * runs only while there are steps. Not thread-safe.
+ */
+final class AcmeIssuer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AcmeIssuer.class);
 
-    private final AcmeProcess client;
+    /** For each type of challenge. Further steps wait for their turn. */
+    private static final int RUNNING_MAX = 100;
 
-    AcmeIssuer(AcmeProcess client) {
-        this.client = client;
+    private static final int PROXIES_MAX = 32;
+
+    /** Longer than all waits of one step together. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(30);
+
+    private record Running(CertificateStep step, long startNanos) {}
+
+    private final Map<String, Running> running = new HashMap<>();
+    private final BiConsumer<CertificateStep, CertificateOutcome> onOutcome;
+    private @Nullable AcmeProcess client;
+    private AcmeSettings settings = AcmeSettings.getDefaultInstance();
+
+    AcmeIssuer(BiConsumer<CertificateStep, CertificateOutcome> onOutcome) {
+        this.onOutcome = onOutcome;
     }
 
-    CertificateOutcome perform(ClusterState state, CertificateStep step) throws InterruptedException {
-        CertificateOutcome outcome = request(state, step);
-        String name = step.need().name();
+    /** Starts the steps whose names have none running, and returns whether any step runs. New settings restart all. */
+    boolean start(ClusterState state, List<CertificateStep> due) {
+        AcmeSettings wanted = CertificateSources.issuers(state).getAcme();
+        if (!wanted.equals(settings)) {
+            close();
+            settings = wanted;
+        }
+        for (CertificateStep step : due) {
+            long alike = running.values().stream()
+                    .filter(each ->
+                            each.step().need().dnsChallenge() == step.need().dnsChallenge())
+                    .count();
+            if (alike < RUNNING_MAX
+                    && running.putIfAbsent(step.need().name(), new Running(step, System.nanoTime())) == null) {
+                send(state, step);
+            }
+        }
+        if (running.isEmpty()) {
+            close();
+        }
+        return !running.isEmpty();
+    }
+
+    /** Waits for a step to end, and returns whether one has. */
+    boolean awaitOutcome(Duration timeout) throws InterruptedException {
+        try {
+            CertificateOutcome outcome = Objects.requireNonNull(client).poll(timeout);
+            if (outcome != null) {
+                complete(outcome.getName(), outcome);
+            } else if (running.values().stream()
+                    .anyMatch(each -> System.nanoTime() - each.startNanos() > TIMEOUT.toNanos())) {
+                throw new IOException("it timed out after " + TIMEOUT.toMinutes() + " minutes");
+            }
+            return outcome != null;
+        } catch (IOException e) {
+            failAll(e);
+            return true;
+        }
+    }
+
+    private void failAll(IOException cause) {
+        for (String name : List.copyOf(running.keySet())) {
+            fail(name, CertificateFailure.Reason.INTERNAL, "failed to run the ACME client: " + cause.getMessage());
+        }
+        close();
+    }
+
+    private void fail(String name, CertificateFailure.Reason reason, String detail) {
+        complete(
+                name,
+                CertificateOutcome.newBuilder()
+                        .setFailure(CertificateFailure.newBuilder()
+                                .setReason(reason)
+                                .setDetail(detail))
+                        .build());
+    }
+
+    private void complete(String name, CertificateOutcome outcome) {
         if (outcome.hasFailure()) {
             LOG.warn(
                     "acme: request for {} failed: {}",
@@ -37,16 +121,17 @@ final class AcmeIssuer {
         } else if (outcome.hasIssued()) {
             LOG.info("acme: received certificate {} for {}", outcome.getIssued().getSerial(), name);
         }
-        return outcome;
+        onOutcome.accept(Objects.requireNonNull(running.remove(name)).step(), outcome);
     }
 
-    private CertificateOutcome request(ClusterState state, CertificateStep step) throws InterruptedException {
+    private void send(ClusterState state, CertificateStep step) {
         ProxyIssuers issuers = CertificateSources.issuers(state);
         CertificateNeed need = step.need();
         AcmeRequest.Builder request = AcmeRequest.newBuilder()
                 .setSettings(issuers.getAcme())
                 .setAccount(issuers.getAccount())
                 .setName(need.name())
+                .addAllProxies(proxies(state))
                 .setDnsChallenge(need.dnsChallenge());
         ByteString chain =
                 need.isMetBy(step.record()) ? step.record().getIssued().getChain() : ByteString.EMPTY;
@@ -61,14 +146,43 @@ final class AcmeIssuer {
                 && !issuers.getAcme().getDnsSecret().isEmpty()) {
             Secret secret = CertificateSources.dnsSecret(state).orElse(null);
             if (secret == null) {
-                return CertificateOutcome.newBuilder()
-                        .setFailure(CertificateFailure.newBuilder()
-                                .setReason(CertificateFailure.Reason.DNS_CHALLENGE)
-                                .setDetail("the secret named in dns-secret does not exist"))
-                        .build();
+                fail(
+                        need.name(),
+                        CertificateFailure.Reason.DNS_CHALLENGE,
+                        "the secret named in dns-secret does not exist");
+                return;
             }
             request.setDnsSecret(secret.getSpec().getData());
         }
-        return client.perform(request.build());
+        try {
+            if (client == null) {
+                client = new AcmeProcess();
+            }
+            client.send(request.build());
+        } catch (IOException e) {
+            failAll(e);
+        }
+    }
+
+    private static List<String> proxies(ClusterState state) {
+        return state.nodes().values().stream()
+                .filter(node ->
+                        node.getStatus().getState() == NodeStatus.State.READY && NodeCapabilities.runsProxy(node))
+                .map(node -> node.getStatus().getAddr())
+                .filter(address -> !address.isEmpty())
+                .limit(PROXIES_MAX)
+                .map(address ->
+                        new HostAndPort(address, RouteTable.settings(state).getHttpPort()).toString())
+                .toList();
+    }
+
+    /** Abandons the running steps, which can be repeated. */
+    @Override
+    public void close() {
+        running.clear();
+        if (client != null) {
+            client.close();
+            client = null;
+        }
     }
 }

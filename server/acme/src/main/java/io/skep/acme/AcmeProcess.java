@@ -3,74 +3,70 @@ package io.skep.acme;
 import io.skep.acme.client.AcmeClientMain;
 import io.skep.common.ChildJvm;
 import io.skep.wire.AcmeRequest;
-import io.skep.wire.AcmeSettings;
-import io.skep.wire.CertificateFailure;
 import io.skep.wire.CertificateOutcome;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ACME client's process, which keeps its libraries out of the daemon's memory. It starts with the first request,
- * and again if the settings change. Keys and credentials reach it through a pipe. Not thread-safe.
+ * The ACME client's process, which keeps its libraries out of the daemon's memory. It works on all requests at once;
+ * they must have the same settings, and different names. Keys and credentials reach it through a pipe.
  */
 final class AcmeProcess implements AutoCloseable {
-    /** Longer than all waits of one step together. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(20);
+    private final Process process;
+    private final BlockingQueue<CertificateOutcome> outcomes = new LinkedBlockingQueue<>();
+    private final Thread reader;
 
-    private @Nullable Process process;
-    private AcmeSettings settings = AcmeSettings.getDefaultInstance();
+    /** Writing to a pipe cannot be interrupted. */
+    private final ExecutorService writer = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().daemon().name("acme-input").factory());
 
-    CertificateOutcome perform(AcmeRequest request) throws InterruptedException {
-        try {
-            Process child = running(request.getSettings());
-            return ChildJvm.exchange("acme-pipe", TIMEOUT, () -> exchange(child, request));
-        } catch (IOException e) {
-            return failed("failed to run the ACME client: " + e.getMessage());
-        } catch (TimeoutException _) {
-            return failed("the ACME client timed out after " + TIMEOUT.toMinutes() + " minutes");
-        }
-    }
-
-    private static CertificateOutcome exchange(Process child, AcmeRequest request)
-            throws IOException, InterruptedException {
-        request.writeDelimitedTo(child.getOutputStream());
-        child.getOutputStream().flush();
-        CertificateOutcome outcome = CertificateOutcome.parseDelimitedFrom(child.getInputStream());
-        if (outcome == null) {
-            throw new IOException("it exited with status " + child.waitFor());
-        }
-        return outcome;
-    }
-
-    private Process running(AcmeSettings wanted) throws IOException {
-        if (process != null && settings.equals(wanted)) {
-            return process;
-        }
-        stop();
-        settings = wanted;
+    AcmeProcess() throws IOException {
         process = ChildJvm.builder(AcmeClientMain.class.getName(), 64).start();
-        return process;
+        reader = Thread.ofPlatform().daemon().name("acme-output").start(this::read);
     }
 
-    private CertificateOutcome failed(String detail) {
-        stop();
-        return CertificateOutcome.newBuilder()
-                .setFailure(CertificateFailure.newBuilder().setDetail(detail))
-                .build();
+    private void read() {
+        try (InputStream in = process.getInputStream()) {
+            for (var next = CertificateOutcome.parseDelimitedFrom(in);
+                    next != null;
+                    next = CertificateOutcome.parseDelimitedFrom(in)) {
+                outcomes.add(next);
+            }
+        } catch (IOException _) {
+            process.destroyForcibly();
+        }
+    }
+
+    void send(AcmeRequest request) {
+        writer.execute(() -> {
+            try {
+                request.writeDelimitedTo(process.getOutputStream());
+                process.getOutputStream().flush();
+            } catch (IOException _) {
+                process.destroyForcibly();
+            }
+        });
+    }
+
+    /** Returns the outcome of any request, or null if none arrives in time. */
+    @Nullable
+    CertificateOutcome poll(Duration timeout) throws IOException, InterruptedException {
+        if (!reader.isAlive() && outcomes.isEmpty()) {
+            throw new IOException("it exited with status " + process.waitFor());
+        }
+        return outcomes.poll(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     @Override
     public void close() {
-        stop();
-    }
-
-    /** Frees the memory until the next request. */
-    void stop() {
-        if (process != null) {
-            ChildJvm.kill(process);
-            process = null;
-        }
+        ChildJvm.kill(process);
+        writer.shutdownNow();
     }
 }

@@ -8,7 +8,6 @@ import io.skep.control.certificate.CertificateStep;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
-import io.skep.wire.CertificateOutcome;
 import io.skep.wire.Command;
 import io.skep.wire.UpdateProxyCertificates;
 import java.time.Duration;
@@ -17,11 +16,12 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Executes the {@link CertificatePlan} on the leader while the proxy is on. Orders run one at a time, on their own
- * thread, so that a slow CA delays no LAN name.
+ * Executes the {@link CertificatePlan} on the leader while the proxy is on. Orders run concurrently, in a job of their
+ * own, so that one that waits delays no other name.
  */
 public final class CertificateRunner implements LeaderRunner<ClusterAccess> {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+    private static final Duration STATE_CHECK = Duration.ofMillis(500);
 
     /** Limits the delay after a clock jump. */
     private static final Duration IDLE_MAX = Duration.ofMinutes(1);
@@ -58,24 +58,33 @@ public final class CertificateRunner implements LeaderRunner<ClusterAccess> {
     }
 
     private static void order(ClusterAccess cluster) throws InterruptedException {
-        try (AcmeProcess client = new AcmeProcess()) {
+        try (AcmeIssuer issuer = new AcmeIssuer((step, outcome) -> store(
+                cluster,
+                UpdateProxyCertificates.newBuilder()
+                        .addPut(step.completed(outcome, cluster.now()))
+                        .build()))) {
             while (!Thread.interrupted()) {
                 // A linearizable read: a new leader may not have applied the last order yet.
                 ClusterState state = cluster.read();
                 CertificatePlan plan = new CertificatePlan(state, cluster.now());
-                CertificateStep step =
-                        plan.due().filter(CertificateStep::usesAcme).findFirst().orElse(null);
-                if (step == null) {
-                    client.stop();
-                    awaitWork(cluster, state, plan);
+                if (issuer.start(
+                        state, plan.due().filter(CertificateStep::usesAcme).toList())) {
+                    awaitOutcomeOrWork(cluster, state, plan, issuer);
                 } else {
-                    CertificateOutcome outcome = new AcmeIssuer(client).perform(state, step);
-                    store(
-                            cluster,
-                            UpdateProxyCertificates.newBuilder()
-                                    .addPut(step.completed(outcome, cluster.now()))
-                                    .build());
+                    awaitWork(cluster, state, plan);
                 }
+            }
+        }
+    }
+
+    private static void awaitOutcomeOrWork(
+            ClusterAccess cluster, ClusterState state, CertificatePlan plan, AcmeIssuer issuer)
+            throws InterruptedException {
+        List<?> inputs = CertificatePlan.inputs(state);
+        for (Duration left = plan.idleTime(IDLE_MAX); left.isPositive(); left = left.minus(STATE_CHECK)) {
+            if (issuer.awaitOutcome(STATE_CHECK)
+                    || !CertificatePlan.inputs(cluster.localState()).equals(inputs)) {
+                return;
             }
         }
     }

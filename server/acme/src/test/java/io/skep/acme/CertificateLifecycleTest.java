@@ -8,6 +8,7 @@ import io.skep.acme.x509.LanCertificateAuthority;
 import io.skep.certs.CredentialException;
 import io.skep.common.Times;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.certificate.CertificateNeed;
 import io.skep.control.certificate.CertificatePlan;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.CertificateStep;
@@ -167,6 +168,69 @@ class CertificateLifecycleTest {
     void rejectsInvalidSettings(String text, String message) throws IOException {
         AcmeSettings settings = TextFormat.parse(text, AcmeSettings.class);
         assertThatThrownBy(() -> setAcme(settings.toBuilder())).hasMessageContaining(message);
+    }
+
+    @Test
+    void alternatesBetweenTheChallengesWithOneBackoff() {
+        route(NAME, Map.of());
+        setAcme(withProvider());
+        for (int minutes : List.of(1, 4)) {
+            failOrder(false, Reason.PORT_UNREACHABLE);
+            failOrder(true, Reason.DNS_CHALLENGE);
+            assertThat(report(NAME).problem()).contains("DNS challenge failed", "port 80");
+            advance(Duration.ofMinutes(minutes).minusSeconds(1));
+            assertThat(due()).isEmpty();
+            advance(Duration.ofSeconds(1));
+        }
+        assertThat(due()).as("after four failed validations in an hour").isEmpty();
+    }
+
+    @Test
+    void aNameWhoseKeyAServiceGetsSharesNoWildcard() {
+        route(NAME, Map.of());
+        Service.Builder mail = Service.newBuilder().setId("mail");
+        mail.getSpecBuilder()
+                .getTaskBuilder()
+                .getContainerBuilder()
+                .getHostOptionsBuilder()
+                .addTlsNames("mail.example.org");
+        change(transaction -> transaction.put(Kind.SERVICE, mail.build()));
+        setAcme(withProvider().addWildcards("*.example.org"));
+        assertThat(new CertificatePlan(state, now).due().map(CertificateStep::need))
+                .allMatch(CertificateNeed::dnsChallenge)
+                .map(CertificateNeed::name)
+                .containsExactly("*.example.org", "mail.example.org");
+    }
+
+    @Test
+    void aWildcardRouteNeedsThePrivateCaOrADnsProvider() {
+        route("*.apps.home", Map.of());
+        route("*.example.org", Map.of());
+        setAcme(AcmeSettings.newBuilder().setDirectory("https://ca.test"));
+        assertThat(served("*.apps.home")).isNotEmpty();
+        assertThat(report("*.example.org").problem()).contains("needs ACME with a DNS provider");
+        assertThat(due()).isEmpty();
+    }
+
+    private static AcmeSettings.Builder withProvider() {
+        return AcmeSettings.newBuilder()
+                .setDirectory("https://ca.test")
+                .setDnsProvider("command")
+                .setDnsCommand("/hook");
+    }
+
+    private void failOrder(boolean dns, Reason reason) {
+        complete(Action.OPEN_ORDER, CertificateOutcome.newBuilder().setOrder(AcmeOrder.newBuilder()));
+        assertThat(new CertificateSources(state, RouteTable.of(state))
+                        .need(NAME)
+                        .dnsChallenge())
+                .isEqualTo(dns);
+        complete(
+                Action.FINISH_ORDER,
+                CertificateOutcome.newBuilder()
+                        .setFailure(CertificateFailure.newBuilder()
+                                .setReason(reason)
+                                .setOrderInvalid(true)));
     }
 
     private void issueThroughAcme() {

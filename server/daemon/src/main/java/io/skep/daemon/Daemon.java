@@ -57,6 +57,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -356,6 +357,8 @@ final class Daemon {
                         () -> engine.networks().cluster().proxyTargets(),
                         conditions));
         made.resume();
+        ProxyConsumers consumers = new ProxyConsumers(made, engine, Objects.requireNonNull(executor));
+        schedule(ProxyConsumers.PERIOD, consumers::check);
         proxy = made;
         return made;
     }

@@ -162,7 +162,8 @@ public final class LanDnsService implements AutoCloseable {
                                         .filter(place -> place < nodes.size())
                                         .map(nodes::get)
                                         .toList())
-                                : Optional.empty()))
+                                : Optional.empty(),
+                        service.getOutsideNamesList()))
                 .toList();
         if (nodes.isEmpty()) {
             nodes.add(new LanDnsZone.Node(HostMachine.hostname(), own, true, true, true));

@@ -17,6 +17,7 @@ import io.skep.wire.ProxySettings;
 import io.skep.wire.ProxyTunnel;
 import io.skep.wire.ServedCertificate;
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -171,6 +172,21 @@ public final class NodeProxy implements AutoCloseable {
 
     public boolean logsRequests() {
         return desired.getSettings().getRequestLog();
+    }
+
+    /** Returns the last configuration from the managers, which is empty while the proxy is off. */
+    public ProxyConfig config() {
+        return desired;
+    }
+
+    /** Returns the address at which containers reach this proxy, if it serves a name. */
+    public Optional<InetAddress> addressOf(String name) {
+        List<String> names = desired.getLocalNamesList();
+        return serving && (names.contains(name) || names.contains("*." + name.substring(name.indexOf('.') + 1)))
+                ? lanAddresses.get().stream()
+                        .filter(Inet4Address.class::isInstance)
+                        .findFirst()
+                : Optional.empty();
     }
 
     /** Returns the socket to which HAProxy sends webhooks. */

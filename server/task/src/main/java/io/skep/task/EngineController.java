@@ -289,6 +289,7 @@ final class EngineController implements TaskController {
         CreateContainer create = SharedVolumeAccess.withLabels(wanted.create(), task);
         requireMountSources(create.getHostConfig(), cancellation);
         executor.volumes().require(task);
+        executor.certificates().write(task);
         if (!pulled) {
             pullFailure = pull(wanted, cancellation);
             pulled = true;
@@ -300,6 +301,7 @@ final class EngineController implements TaskController {
         executor.volumes().require(task);
         // Before the container is created, which fills an empty volume from the image.
         cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
+        create = executor.certificates().addTo(create, task);
         List<Mount> files = executor.files().write(task, executor.node());
         if (!files.isEmpty()) {
             CreateContainer.Builder more = create.toBuilder();
@@ -370,6 +372,7 @@ final class EngineController implements TaskController {
         if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
             TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
             requireMountSources(found.record().getHostConfig(), cancellation);
+            executor.certificates().write(task);
             executor.volumes().mark(task);
             cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
             writeTrees(cancellation, _ -> executor.trees().beforeStart(task, found));

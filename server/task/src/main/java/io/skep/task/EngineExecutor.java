@@ -25,11 +25,13 @@ import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.volume.Volumes;
 import io.skep.engine.volume.WriterFences;
 import io.skep.image.ImagePeers;
+import io.skep.linux.HostCertificates;
 import io.skep.network.Networks;
 import io.skep.wire.Config;
 import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
+import io.skep.wire.ProxyConfig;
 import io.skep.wire.Secret;
 import io.skep.wire.Task;
 import java.io.IOException;
@@ -74,6 +76,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final Consumer<ImagePeers> peers;
     private final Supplier<TaskNode> node;
     private final TaskFiles files;
+    private final TaskCertificates certificates;
     private final AutoCloseable subscription;
     private volatile @Nullable ManagerConnector connector;
     private volatile Consumer<RuntimeOutage> outageListener = _ -> {};
@@ -170,6 +173,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.peers = peers;
         this.node = node;
         this.files = new TaskFiles(filesDirectory);
+        this.certificates = new TaskCertificates(files, new HostCertificates(System.getenv()), this::find);
         this.subscription = events.listen(this::onEvent);
     }
 
@@ -387,6 +391,15 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     TaskFiles files() {
         return files;
+    }
+
+    TaskCertificates certificates() {
+        return certificates;
+    }
+
+    /** Updates the tasks' certificate files in the background. To be called periodically, which retries failures. */
+    public void setCertificates(ProxyConfig config) {
+        certificates.update(config, controllers.values().stream().map(EngineController::task));
     }
 
     TaskNode node() {

@@ -106,7 +106,12 @@ final class TaskFiles {
         return mounts;
     }
 
-    private static Mount mount(Path file, String target) {
+    /** Returns a task's directory, for other files that must not reach the disk. It may not exist. */
+    Path directoryOf(String taskId) {
+        return directory.resolve(taskId);
+    }
+
+    static Mount mount(Path file, String target) {
         return Mount.newBuilder()
                 .setType("bind")
                 .setSource(file.toString())
@@ -115,7 +120,7 @@ final class TaskFiles {
                 .build();
     }
 
-    private void createDirectory(Path own) throws IOException {
+    synchronized void createDirectory(Path own) throws IOException {
         var ownerOnly = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
         Files.createDirectories(directory.toAbsolutePath().getParent());
         if (!Files.isDirectory(directory)) {

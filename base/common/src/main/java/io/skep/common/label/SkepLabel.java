@@ -587,6 +587,31 @@ public enum SkepLabel {
             "names, separated by commas",
             "the secret is [your own certificate](../guides/https-certificates.md) for these names"),
 
+    TLS_NAMES(
+            "io.skep.tls.names",
+            List.of(SERVICE),
+            USER,
+            6,
+            grant("name"),
+            "up to 64 DNS names, separated by commas or spaces",
+            "its tasks get the [certificates and keys](../guides/https-certificates.md#certificates-as-files) of these names"),
+    TLS_SIGNAL(
+            "io.skep.tls.signal",
+            List.of(SERVICE),
+            USER,
+            6,
+            OPERATOR,
+            "`HUP`, `USR1`, `USR2`",
+            "sent to its tasks after a renewal of those files"),
+    TLS_TRUST(
+            "io.skep.tls.trust",
+            List.of(SERVICE),
+            USER,
+            6,
+            OPERATOR,
+            "`true`, `false`",
+            "its tasks [trust the private CA](../guides/https-certificates.md#calls-between-apps)"),
+
     // Nodes and the cluster
     REGISTRY(
             "io.skep.registry",

@@ -36,7 +36,7 @@ public final class CertificatePlan {
         RouteTable routes = RouteTable.of(state);
         CertificateSources sources = new CertificateSources(state, routes);
         Map<String, CertificateNeed> needs = new TreeMap<>();
-        for (String host : routes.hosts()) {
+        for (String host : sources.names()) {
             CertificateNeed need = sources.need(host);
             needs.put(need.name(), need);
             sources.served(host).ifPresent(record -> inUse.add(record.getId()));

@@ -2,7 +2,6 @@ package io.skep.control.certificate;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
-import io.skep.wire.ProxyRoute;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
 import java.util.ArrayList;
@@ -39,17 +38,17 @@ public final class CertificateSecrets {
         }
     }
 
-    /** Returns the last written secret that lists a name and applies to all these routes. */
-    Optional<Secret> find(String name, List<ProxyRoute> routes) {
+    /** Returns the last written secret that lists a name and applies to all these services. */
+    Optional<Secret> find(String name, List<String> serviceIds) {
         return byName.getOrDefault(name, List.of()).stream()
-                .filter(secret -> routes.stream().allMatch(route -> appliesTo(secret, route)))
+                .filter(secret -> serviceIds.stream().allMatch(id -> appliesTo(secret, id)))
                 .max(Comparator.comparingLong(
                                 (Secret secret) -> secret.getMeta().getVersion().getIndex())
                         .thenComparing(Secret::getId));
     }
 
-    private boolean appliesTo(Secret secret, ProxyRoute route) {
-        Service service = state.services().get(route.getServiceId());
+    private boolean appliesTo(Secret secret, String serviceId) {
+        Service service = state.services().get(serviceId);
         Map<String, String> labels =
                 service == null ? Map.of() : service.getSpec().getAnnotations().getLabelsMap();
         return labels.entrySet().containsAll(scope(secret).entrySet());

@@ -1,9 +1,11 @@
 package io.skep.control.certificate;
 
 import io.skep.common.Digests;
+import io.skep.control.certificate.CertificateNeed.Challenge;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AcmeSettings;
+import io.skep.wire.CertificateAttempt;
 import io.skep.wire.CertificateSource;
 import io.skep.wire.Cluster;
 import io.skep.wire.PrivateCa;
@@ -11,8 +13,12 @@ import io.skep.wire.ProxyCertificate;
 import io.skep.wire.ProxyIssuers;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.Secret;
+import io.skep.wire.Service;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Chooses the source of each name's certificate: a secret, else the private CA for a LAN name, else ACME. */
@@ -20,12 +26,14 @@ public final class CertificateSources {
     private final ClusterState state;
     private final RouteTable routes;
     private final CertificateSecrets secrets;
+    private final Map<String, List<Service>> keyHolders;
     private final String rootDigest;
     private final String acmeConfiguration;
 
     public CertificateSources(ClusterState state, RouteTable routes) {
         this.state = state;
         this.routes = routes;
+        this.keyHolders = RouteTable.settings(state).getEnabled() ? KeyHolders.byName(state) : Map.of();
         this.secrets = new CertificateSecrets(state);
         this.rootDigest = privateCa(state)
                 .map(authority -> Digests.of(authority.getCertificate().toByteArray()))
@@ -55,11 +63,25 @@ public final class CertificateSources {
                 : Optional.ofNullable(state.secrets().byName(name));
     }
 
+    /** Returns the names that need a certificate, sorted: those of routes, and those that services get as files. */
+    public Set<String> names() {
+        Set<String> names = new TreeSet<>(routes.hosts());
+        names.addAll(keyHolders.keySet());
+        return names;
+    }
+
     public CertificateNeed need(String host) {
         String wildcard = CertificateNames.wildcardOf(host);
         List<ProxyRoute> ofHost = routes.routesOf(host);
-        for (String name : List.of(host, wildcard)) {
-            Secret secret = secrets.find(name, ofHost).orElse(null);
+        List<Service> holders = keyHolders.getOrDefault(host, List.of());
+        List<String> serviceIds = Stream.concat(
+                        ofHost.stream().map(ProxyRoute::getServiceId),
+                        holders.stream().map(Service::getId))
+                .toList();
+        // A key that a service gets must not be valid for the name's siblings.
+        String shared = holders.isEmpty() ? wildcard : host;
+        for (String name : List.of(host, shared)) {
+            Secret secret = secrets.find(name, serviceIds).orElse(null);
             if (secret != null) {
                 // A wildcard's record is shared with other stacks.
                 return local(
@@ -73,22 +95,29 @@ public final class CertificateSources {
         if (routes.isLanName(host) && !underWildcard) {
             return local(host, CertificateSource.Type.PRIVATE_CA, rootDigest);
         }
-        if (!issuers(state).hasAcme()) {
+        boolean hasProvider = !acme.getDnsProvider().isEmpty();
+        if (!issuers(state).hasAcme() || (host.equals(wildcard) && !hasProvider)) {
             return local(host, CertificateSource.Type.NONE, "");
         }
-        boolean dns = !acme.getDnsProvider().isEmpty()
+        boolean dns = hasProvider
                 && (underWildcard
+                        || host.equals(wildcard)
                         || acme.getWildcardsList().contains("*." + host)
-                        || ofHost.stream().allMatch(ProxyRoute::getLanOnly));
-        return new CertificateNeed(
-                underWildcard ? wildcard : host,
-                source(CertificateSource.Type.ACME, AcmeSettingsRules.directory(acme)),
-                dns,
-                acmeConfiguration + dns);
+                        || (!ofHost.isEmpty() && ofHost.stream().allMatch(ProxyRoute::getLanOnly)));
+        String name = underWildcard ? shared : host;
+        CertificateSource source = source(CertificateSource.Type.ACME, AcmeSettingsRules.directory(acme));
+        Challenge challenge = dns ? Challenge.DNS : Challenge.HTTP;
+        if (hasProvider && !dns) {
+            CertificateAttempt attempt = record(name).getAttempt();
+            challenge = attempt.getDnsFallback() && attempt.getSource().equals(source)
+                    ? Challenge.DNS_FALLBACK
+                    : Challenge.HTTP_FIRST;
+        }
+        return new CertificateNeed(name, source, challenge, acmeConfiguration + dns);
     }
 
     private static CertificateNeed local(String name, CertificateSource.Type type, String id) {
-        return new CertificateNeed(name, source(type, id), false, type.name());
+        return new CertificateNeed(name, source(type, id), Challenge.HTTP, type.name());
     }
 
     private static CertificateSource source(CertificateSource.Type type, String id) {

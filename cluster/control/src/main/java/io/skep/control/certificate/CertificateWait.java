@@ -29,7 +29,7 @@ public enum CertificateWait {
         RouteTable routes = RouteTable.of(state);
         CertificateSources sources = new CertificateSources(state, routes);
         Map<String, CertificateWait> waits = new TreeMap<>();
-        for (String host : routes.hosts()) {
+        for (String host : sources.names()) {
             CertificateNeed need = sources.need(host);
             ProxyCertificate record = sources.record(need.name());
             CertificateSource.Type source = need.source().getType();

@@ -42,6 +42,10 @@ public final class OrderBackoff {
 
     static CertificateAttempt failed(
             CertificateNeed need, CertificateAttempt before, CertificateFailure failure, Instant now) {
+        if (need.challenge() == CertificateNeed.Challenge.HTTP_FIRST
+                && (failure.getReason() == Reason.PORT_UNREACHABLE || failure.getReason() == Reason.WRONG_DNS_RECORD)) {
+            return afterOrder(before.toBuilder().setDnsFallback(true), failure, now);
+        }
         int failures = before.getConfiguration().equals(need.configuration()) ? before.getFailures() : 0;
         Instant retry = CertificateTimes.earlier(
                 now.plus(Duration.ofMinutes(1L << (2 * Math.min(failures, 10)))),
@@ -50,13 +54,23 @@ public final class OrderBackoff {
             Instant requested = failure.hasRetryAt() ? Times.of(failure.getRetryAt()) : now.plus(HOUR);
             retry = CertificateTimes.clamp(requested, retry, now.plus(RATE_LIMIT_MAX));
         }
-        String detail = ControlCharacters.escape(failure.getDetail());
+        // The name may be outside the provider's zones, so the next attempt starts with HTTP-01 again.
+        boolean bothFailed = need.challenge() == CertificateNeed.Challenge.DNS_FALLBACK
+                && failure.getReason() == Reason.DNS_CHALLENGE;
+        String detail = (bothFailed ? "the CA did not reach the proxy on port 80 either; " : "")
+                + ControlCharacters.escape(failure.getDetail());
         CertificateAttempt.Builder after = before.toBuilder()
                 .setFailures(failures + 1)
+                .setDnsFallback(before.getDnsFallback() && !bothFailed)
                 .setConfiguration(need.configuration())
                 .setFailure(failure.toBuilder()
                         .setDetail(detail.substring(0, Math.min(detail.length(), DETAIL_LENGTH_MAX)))
                         .setRetryAt(Times.of(retry)));
+        return afterOrder(after, failure, now);
+    }
+
+    private static CertificateAttempt afterOrder(
+            CertificateAttempt.Builder after, CertificateFailure failure, Instant now) {
         // After any other failure, the CA may have issued the certificate.
         if (failure.getOrderInvalid()) {
             after.clearOrder().addInvalidOrders(Times.of(now));

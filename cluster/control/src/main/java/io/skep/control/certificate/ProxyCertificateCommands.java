@@ -81,11 +81,12 @@ public final class ProxyCertificateCommands {
 
     private static void retry(Transaction transaction, String host, Instant now) {
         RouteTable routes = RouteTable.of(transaction.state());
-        if (!routes.hosts().contains(host)) {
+        CertificateSources sources = new CertificateSources(transaction.state(), routes);
+        if (!sources.names().contains(host)) {
             throw new CommandException(
                     Code.NOT_FOUND, "no route has the name \"" + host + "\"; see \"skep proxy status\"");
         }
-        CertificateSources sources = new CertificateSources(transaction.state(), routes);
+
         CertificateNeed need = sources.need(host);
         ProxyCertificate record = sources.record(need.name());
         CertificateAttempt attempt =

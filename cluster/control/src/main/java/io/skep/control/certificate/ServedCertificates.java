@@ -3,12 +3,16 @@ package io.skep.control.certificate;
 import io.skep.common.Digests;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
+import io.skep.wire.AcmeOrder;
+import io.skep.wire.AcmeTokens;
+import io.skep.wire.CertificateAttempt;
 import io.skep.wire.ProxyCertificate;
 import io.skep.wire.ProxyIssuers;
 import io.skep.wire.ServedCertificate;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -19,7 +23,7 @@ public final class ServedCertificates {
     public static List<ServedCertificate> of(ClusterState state, RouteTable routes) {
         CertificateSources sources = new CertificateSources(state, routes);
         Map<String, ServedCertificate.Builder> served = new TreeMap<>();
-        for (String host : routes.hosts()) {
+        for (String host : sources.names()) {
             sources.served(host)
                     .ifPresent(record -> served.computeIfAbsent(record.getId(), _ -> withoutNames(record))
                             .addNames(host));
@@ -40,6 +44,24 @@ public final class ServedCertificates {
                 .setId(record.getId().replace('*', '_'))
                 .setChainPemBytes(record.getIssued().getChain())
                 .setKeyPemBytes(record.getIssued().getKey());
+    }
+
+    /**
+     * Returns the tokens of the open orders; nothing if an earlier release has opened one without storing its token.
+     */
+    public static Optional<AcmeTokens> acmeTokens(ClusterState state) {
+        List<AcmeOrder> orders = state.proxyCertificates().values().stream()
+                .map(ProxyCertificate::getAttempt)
+                .filter(CertificateAttempt::hasOrder)
+                .map(CertificateAttempt::getOrder)
+                .toList();
+        List<String> tokens = orders.stream()
+                .map(AcmeOrder::getHttpToken)
+                .filter(token -> !token.isEmpty())
+                .toList();
+        return orders.stream().allMatch(AcmeOrder::hasHttpToken)
+                ? Optional.of(AcmeTokens.newBuilder().addAllTokens(tokens).build())
+                : Optional.empty();
     }
 
     public static String acmeThumbprint(ClusterState state) {

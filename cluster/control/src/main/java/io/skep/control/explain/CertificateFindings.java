@@ -5,6 +5,7 @@ import io.skep.common.Times;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.certificate.CertificateNeed;
 import io.skep.control.certificate.CertificateSources;
+import io.skep.control.certificate.KeyHolders;
 import io.skep.control.certificate.OrderBackoff;
 import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.Rehearsal;
@@ -14,8 +15,10 @@ import io.skep.wire.CertificateAttempt;
 import io.skep.wire.CertificateFailure;
 import io.skep.wire.CertificateSource;
 import io.skep.wire.ProxyCertificate;
+import io.skep.wire.Service;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -39,13 +42,36 @@ public final class CertificateFindings {
     private record Cause(String text, String fix) {}
 
     private final CertificateSources sources;
+    private final RouteTable routes;
     private final boolean rehearsal;
     private final Instant now;
 
     public CertificateFindings(ClusterState state, Instant now) {
-        this.sources = new CertificateSources(state, RouteTable.of(state));
+        this.routes = RouteTable.of(state);
+        this.sources = new CertificateSources(state, routes);
         this.rehearsal = Rehearsal.isActive(state);
         this.now = now;
+    }
+
+    /** Returns the problems of the names that services only get as files. */
+    List<StatusFinding> withoutRoutes(ClusterState visible) {
+        List<StatusFinding> findings = new ArrayList<>();
+        KeyHolders.byName(visible).forEach((name, services) -> {
+            Report report = of(name);
+            if (!report.problem().isEmpty() && !routes.hosts().contains(name)) {
+                for (Service service : services) {
+                    findings.add(new StatusFinding(
+                                    StatusFinding.Severity.WARNING,
+                                    StatusFinding.Category.CERTIFICATE,
+                                    StatusFinding.Subject.of(service),
+                                    name + ": " + report.problem(),
+                                    List.of(),
+                                    report.hints())
+                            .withKey(name));
+                }
+            }
+        });
+        return findings;
     }
 
     public Report of(String host) {
@@ -60,7 +86,9 @@ public final class CertificateFindings {
             return new Report(
                     served.orElse("none"),
                     (served.isPresent() ? "its certificate will not be renewed" : "it has no certificate")
-                            + ": the name is outside the LAN domain, and ACME is off",
+                            + (host.startsWith("*")
+                                    ? ": a wildcard outside the LAN domain needs ACME with a DNS provider"
+                                    : ": the name is outside the LAN domain, and ACME is off"),
                     List.of(
                             new Hint("get certificates from Let's Encrypt", "skep proxy acme set"),
                             new Hint(

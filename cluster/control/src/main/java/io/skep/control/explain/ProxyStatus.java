@@ -151,6 +151,7 @@ public final class ProxyStatus {
                         .withKey(route.getHost()));
             }
         }
+        findings.addAll(certificates.withoutRoutes(visible));
         for (Node node : visible.nodes().values()) {
             String domain = ProxyCommands.lanDomain(node);
             if (!domain.isEmpty() && !domain.equals(settings.getLanDomain())) {

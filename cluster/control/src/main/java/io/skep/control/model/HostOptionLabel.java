@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.skep.common.ByteSizes;
 import io.skep.common.CdiNames;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.network.ProxySyntax;
 import io.skep.wire.HostOptions;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,7 +28,10 @@ public enum HostOptionLabel {
     IPC(SkepLabel.IPC, HostOptions.IPC_FIELD_NUMBER),
     PORTS(SkepLabel.PORTS, HostOptions.BOUND_PORTS_FIELD_NUMBER),
     NETWORK_MODE(SkepLabel.NETWORK_MODE, HostOptions.NETWORK_SERVICE_FIELD_NUMBER),
-    ADDRESSES(SkepLabel.ADDRESSES, HostOptions.FIXED_ADDRESSES_FIELD_NUMBER);
+    ADDRESSES(SkepLabel.ADDRESSES, HostOptions.FIXED_ADDRESSES_FIELD_NUMBER),
+    TLS_NAMES(SkepLabel.TLS_NAMES, HostOptions.TLS_NAMES_FIELD_NUMBER),
+    TLS_SIGNAL(SkepLabel.TLS_SIGNAL, HostOptions.TLS_SIGNAL_FIELD_NUMBER),
+    TLS_TRUST(SkepLabel.TLS_TRUST, HostOptions.TLS_TRUST_FIELD_NUMBER);
 
     /** The GPU count that stands for all of a node's GPUs. */
     public static final int ALL_GPUS = -1;
@@ -124,6 +128,22 @@ public enum HostOptionLabel {
             case NETWORK_MODE -> options.mergeFrom(NetworkOptionSyntax.networkMode(value));
             case ADDRESSES ->
                 entries(value).forEach(entry -> options.addFixedAddresses(NetworkOptionSyntax.fixedAddress(entry)));
+            case TLS_NAMES -> {
+                for (String name : entries(word.replaceAll("\\s", ","))) {
+                    require(
+                            ProxySyntax.isHost(name.startsWith("*.") ? name.substring(2) : name),
+                            ProxySyntax.HOST_EXPECTED);
+                    options.addTlsNames(name);
+                }
+            }
+            case TLS_SIGNAL -> {
+                require(word.matches("(sig)?(hup|usr1|usr2)"), "expected HUP, USR1 or USR2");
+                options.setTlsSignal(word.replace("sig", "").toUpperCase(Locale.ROOT));
+            }
+            case TLS_TRUST -> {
+                require(word.equals("true") || word.equals("false"), "expected true or false");
+                options.setTlsTrust(word.equals("true"));
+            }
         }
         return options.build();
     }

@@ -92,6 +92,9 @@ class LabelRulesTest {
             schedule.timezone | service | UTC | 0 |
             security-opt | service | label=disable | 4 | --allow security-opt:label=disable
             shm-size | service | 1g | 4 | --allow shm-size:1024m
+            tls.names | service | mail.home | 6 | --allow name:mail.home
+            tls.signal | service | HUP | 6 |
+            tls.trust | service | true | 6 |
             update | service | digest | 5 |
             update.interval | service | 1h | 0 |
             update.min-age | service | 1d | 0 |

@@ -94,19 +94,27 @@ final class LanDnsNames {
     }
 
     /**
-     * Adds the proxy's names under the LAN domain, which resolve to the floating address, or else to the nodes that run
-     * the proxy. They precede the services, because the first alias wins.
+     * Adds the proxy's names, which resolve to the floating address, or else to the nodes that run the proxy. They
+     * precede the services, because the first alias wins.
      */
     private static void addProxyNames(ClusterState state, Map<String, Integer> places, ClusterNames.Builder names) {
-        List<String> lanNames = RouteTable.of(state).hosts().stream()
+        RouteTable routes = RouteTable.of(state);
+        List<String> outside = LocalProxyNames.outsideLanDomain(state, routes);
+        List<String> lanNames = routes.hosts().stream()
                 .map(host -> RouteTable.withoutLanDomain(state, host))
-                .filter(name -> !name.isEmpty())
+                .filter(each -> !each.isEmpty())
                 .toList();
-        if (lanNames.isEmpty()) {
+        if (lanNames.isEmpty() && outside.isEmpty()) {
             return;
         }
+        // No client asks for the default, so it hides no service.
+        String name = lanNames.stream()
+                .filter(each -> !each.startsWith("*"))
+                .findFirst()
+                .orElse("_proxy");
         ClusterNames.Service.Builder proxy = names.addServicesBuilder()
-                .setName(lanNames.getFirst())
+                .setName(name)
+                .addAllOutsideNames(outside)
                 .addAllOwnNames(lanNames)
                 .setOnlyThere(true);
         String floating = Lookups.requireCluster(state).getFloatingAddress();
@@ -117,10 +125,7 @@ final class LanDnsNames {
         } else {
             // Listed as a node, which earlier releases understand too.
             proxy.addNodes(names.getNodesCount());
-            names.addNodesBuilder()
-                    .setName(lanNames.getFirst())
-                    .addAddresses(floating)
-                    .setReady(true);
+            names.addNodesBuilder().setName(name).addAddresses(floating).setReady(true);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.login.AppLogins;
@@ -102,7 +103,10 @@ final class ProxyConfigs {
                 .addAllRoutes(routes.routes())
                 .setLogins(AppLogins.of(state, routes))
                 .addAllCertificates(ServedCertificates.of(state, routes))
+                .addAllLocalNames(LocalProxyNames.all(state, routes))
                 .setAcmeThumbprint(ServedCertificates.acmeThumbprint(state));
+        ServedCertificates.acmeTokens(state).ifPresent(config::setAcmeTokens);
+        CertificateSources.privateCa(state).ifPresent(root -> config.setRootPemBytes(root.getCertificate()));
         for (ProxyRoute.Builder route : config.getRoutesBuilderList()) {
             route.setMaintenance(StackIsolation.isInMaintenance(state, route.getServiceId()));
             if (isOnHost(route)) {

@@ -20,6 +20,7 @@ final class DnsQuestion {
     static final int TYPE_MX = 15;
     static final int TYPE_TXT = 16;
     static final int TYPE_AAAA = 28;
+    static final int TYPE_HTTPS = 65;
     static final int NO_ERROR = 0;
     static final int SERVER_FAILURE = 2;
     static final int NO_SUCH_NAME = 3;

@@ -34,11 +34,17 @@ public final class EmbeddedDnsServer implements AutoCloseable {
     private static final int RULES = 2;
     private static final int UPSTREAMS_MAX = 3;
     private static final int TTL_SECONDS = 600;
+    private static final int PROXY_TTL_SECONDS = 5;
 
     /** Resolves local names. Called concurrently. */
     public interface Resolver {
         /** Returns the addresses of a name, or nothing when it is not known. */
         Optional<List<InetAddress>> addresses(String name);
+
+        /** Returns the address of the HTTPS proxy, if it serves a name. */
+        default Optional<InetAddress> proxyAddress(String name) {
+            return Optional.empty();
+        }
 
         /** Whether an address comes first in a response; the others are shuffled. */
         default boolean isPreferred(InetAddress address) {
@@ -166,6 +172,10 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                         shuffled.addAll(0, preferred);
                         yield question.addressResponse(
                                 question.type() == DnsQuestion.TYPE_MX ? List.of() : shuffled, TTL_SECONDS, datagram);
+                    }
+                    Optional<InetAddress> proxy = names.proxyAddress(question.name());
+                    if (proxy.isPresent() && question.type() != DnsQuestion.TYPE_MX) {
+                        yield question.addressResponse(List.of(proxy.get()), PROXY_TTL_SECONDS, datagram);
                     }
                     yield singleLabelsEndHere && question.name().indexOf('.') < 0
                             ? question.emptyResponse(DnsQuestion.NO_ERROR)

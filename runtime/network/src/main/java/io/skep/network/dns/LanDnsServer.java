@@ -198,7 +198,7 @@ public final class LanDnsServer implements AutoCloseable {
             }
             Optional<String> name = nameInDomain(question.name());
             if (name.isEmpty()) {
-                return null;
+                return resolveOutsideDomain(question, datagram);
             }
             Optional<List<InetAddress>> found = directory.addresses(
                     name.get(), isBelowDomain(question.name()), question.type() == DnsQuestion.TYPE_AAAA ? 16 : 4);
@@ -209,6 +209,19 @@ public final class LanDnsServer implements AutoCloseable {
             return forAddress && !found.get().isEmpty()
                     ? question.addressResponse(found.get(), TTL_SECONDS, datagram)
                     : question.negativeResponse(DnsQuestion.NO_ERROR, domain, TTL_SECONDS);
+        }
+
+        /** Overrides only a name's addresses, including those in its HTTPS record; MX and TXT records stay public. */
+        private byte @Nullable [] resolveOutsideDomain(DnsQuestion question, boolean datagram) {
+            int type = question.type();
+            if (type != DnsQuestion.TYPE_A && type != DnsQuestion.TYPE_AAAA && type != DnsQuestion.TYPE_HTTPS) {
+                return null;
+            }
+            return directory
+                    .outsideAddresses(question.name(), type == DnsQuestion.TYPE_AAAA ? 16 : 4)
+                    .map(found -> question.addressResponse(
+                            type == DnsQuestion.TYPE_HTTPS ? List.of() : found, TTL_SECONDS, datagram))
+                    .orElse(null);
         }
 
         @Override

@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The DNS records that the cluster serves to the LAN. A node resolves to its addresses, and a service to the nodes on
@@ -26,6 +27,7 @@ public final class LanDnsZone {
     public static final LanDnsZone EMPTY = new LanDnsZone(List.of(), List.of(), List.of());
 
     private final Map<String, Set<InetAddress>> addresses = new HashMap<>();
+    private final Map<String, Set<InetAddress>> outside = new HashMap<>();
     private final Map<InetAddress, String> names = new HashMap<>();
     private final Set<InetAddress> servers = new LinkedHashSet<>();
 
@@ -50,10 +52,17 @@ public final class LanDnsZone {
      * @param stack its stack, or empty
      * @param aliases aliases from its label; {@code *} matches all otherwise unknown names
      * @param nodes the nodes that serve it; empty for every node that publishes ports
+     * @param outsideNames full names outside the domain, in which a wildcard stands for one label
      */
-    public record Service(String name, String stack, List<String> aliases, Optional<List<Node>> nodes) {
+    public record Service(
+            String name, String stack, List<String> aliases, Optional<List<Node>> nodes, List<String> outsideNames) {
         public Service {
             aliases = List.copyOf(aliases);
+            outsideNames = List.copyOf(outsideNames);
+        }
+
+        public Service(String name, String stack, List<String> aliases, Optional<List<Node>> nodes) {
+            this(name, stack, aliases, nodes, List.of());
         }
     }
 
@@ -74,6 +83,7 @@ public final class LanDnsZone {
         for (Service service : services) {
             Set<InetAddress> places = orderedAddresses(service.nodes().orElse(entrances), own);
             service.aliases().forEach(each -> labelled.putIfAbsent(key(each), places));
+            service.outsideNames().forEach(each -> outside.putIfAbsent(key(each), places));
             called.putIfAbsent(key(service.name()), places);
             // Some clients reject underscores in host names.
             called.putIfAbsent(key(service.name()).replace('_', '-'), places);
@@ -140,6 +150,17 @@ public final class LanDnsZone {
             rest = dot < 0 ? "" : rest.substring(dot + 1);
             found = addresses.get(rest.isEmpty() ? ANY : ANY + "." + rest);
         }
+        return ofLength(found, bytes);
+    }
+
+    /** Like {@link #addresses}, for a full name outside the domain. */
+    Optional<List<InetAddress>> outsideAddresses(String name, int bytes) {
+        Set<InetAddress> exact = outside.get(key(name));
+        return ofLength(
+                exact != null ? exact : outside.get(ANY + "." + key(name).substring(name.indexOf('.') + 1)), bytes);
+    }
+
+    private static Optional<List<InetAddress>> ofLength(@Nullable Set<InetAddress> found, int bytes) {
         return Optional.ofNullable(found).map(all -> {
             List<InetAddress> ofKind = new ArrayList<>();
             for (InetAddress each : all) {

@@ -1,7 +1,7 @@
 package io.skep.acme.client;
 
 import com.google.protobuf.ByteString;
-import io.skep.acme.dns.AuthoritativeDns;
+import io.skep.acme.dns.ChallengeRecords;
 import io.skep.acme.dns.CloudflareDns;
 import io.skep.acme.dns.CommandDns;
 import io.skep.acme.dns.DnsProvider;
@@ -52,15 +52,15 @@ import org.shredzone.acme4j.util.CSRBuilder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Performs the steps of orders with acme4j. Each step continues from the status that the CA reports. */
+/** Performs the steps of orders with acme4j. Each step continues from the status that the CA reports. Thread-safe. */
 final class AcmeClient {
     private static final Logger LOG = LoggerFactory.getLogger(AcmeClient.class);
     private static final Duration CA_TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration PROPAGATION_TIMEOUT = Duration.ofMinutes(5);
 
     private final AcmeSettings settings;
     private final KeyPair accountKey;
     private final Session session;
+    private final ChallengeRecords records;
     private @Nullable Login login;
 
     AcmeClient(AcmeSettings settings, AcmeAccount account) throws GeneralSecurityException, CredentialException {
@@ -71,9 +71,10 @@ final class AcmeClient {
                                 new X509EncodedKeySpec(account.getPublicKey().toByteArray())),
                 PrivateKeys.parse(account.getKey(), "the ACME account key", null));
         this.session = new Session(AcmeSettingsRules.directory(settings));
+        this.records = new ChallengeRecords(settings.getDnsResolver());
     }
 
-    synchronized CertificateOutcome perform(AcmeRequest request) throws InterruptedException {
+    CertificateOutcome perform(AcmeRequest request) throws InterruptedException {
         CertificateOutcome.Builder outcome = CertificateOutcome.newBuilder();
         try {
             return switch (request.getStepCase()) {
@@ -90,7 +91,7 @@ final class AcmeClient {
     }
 
     /** Registers the account, or finds it by its key. */
-    private Login login() throws AcmeException {
+    private synchronized Login login() throws AcmeException {
         if (login != null) {
             return login;
         }
@@ -113,8 +114,15 @@ final class AcmeClient {
         CSRBuilder request = new CSRBuilder();
         request.addDomain(name);
         request.sign(key);
+        Order order = create(name, replaced);
+        String token = order.getAuthorizations().stream()
+                .flatMap(authorization -> authorization.findChallenge(Http01Challenge.class).stream())
+                .map(Http01Challenge::getToken)
+                .findFirst()
+                .orElse("");
         return AcmeOrder.newBuilder()
-                .setUrl(create(name, replaced).getLocation().toString())
+                .setUrl(order.getLocation().toString())
+                .setHttpToken(token)
                 .setKey(ByteString.copyFromUtf8(PrivateKeys.encode(key.getPrivate())))
                 .setSigningRequest(ByteString.copyFrom(request.getEncoded()))
                 .build();
@@ -147,7 +155,7 @@ final class AcmeClient {
         for (Authorization authorization : order.getAuthorizations()) {
             Optional<CertificateFailure.Builder> failure = request.getDnsChallenge()
                     ? authorizeByDns(authorization, request.getDnsSecret().toStringUtf8())
-                    : validate(authorization, Http01Challenge.TYPE);
+                    : authorizeByHttp(authorization, request.getProxiesList());
             if (failure.isPresent()) {
                 return failed(failure.get());
             }
@@ -171,6 +179,16 @@ final class AcmeClient {
         }
     }
 
+    private Optional<CertificateFailure.Builder> authorizeByHttp(Authorization authorization, List<String> proxies)
+            throws AcmeException, InterruptedException {
+        Optional<Http01Challenge> challenge = authorization.findChallenge(Http01Challenge.class);
+        if (challenge.isPresent() && authorization.getStatus() == Status.PENDING) {
+            ChallengeProbe.await(
+                    session.getHttpClient(), proxies, challenge.get().getToken());
+        }
+        return validate(authorization, Http01Challenge.TYPE);
+    }
+
     private Optional<CertificateFailure.Builder> authorizeByDns(Authorization authorization, String secret)
             throws AcmeException, InterruptedException {
         Dns01Challenge challenge =
@@ -180,18 +198,11 @@ final class AcmeClient {
         }
         String name = Dns01Challenge.RECORD_NAME_PREFIX + "."
                 + authorization.getIdentifier().getDomain();
-        try {
-            DnsProvider provider = provider(secret);
-            try {
-                if (authorization.getStatus() == Status.PENDING) {
-                    provider.add(name, challenge.getDigest());
-                    AuthoritativeDns.through(settings.getDnsResolver())
-                            .await(name, challenge.getDigest(), PROPAGATION_TIMEOUT);
-                }
-                return validate(authorization, Dns01Challenge.TYPE);
-            } finally {
-                removeRecord(provider, name, challenge.getDigest());
+        try (ChallengeRecords.Entry record = records.open(provider(secret), name, challenge.getDigest())) {
+            if (authorization.getStatus() == Status.PENDING) {
+                record.publish();
             }
+            return validate(authorization, Dns01Challenge.TYPE);
         } catch (IOException e) {
             return Optional.of(AcmeProblems.failure(
                     Reason.DNS_CHALLENGE, "failed to publish " + name + ": " + AcmeProblems.describe(e)));
@@ -205,14 +216,6 @@ final class AcmeClient {
             case AcmeSettingsRules.COMMAND -> new CommandDns(settings.getDnsCommand(), secret);
             default -> throw new IOException("unsupported DNS provider " + settings.getDnsProvider());
         };
-    }
-
-    private static void removeRecord(DnsProvider provider, String name, String value) throws InterruptedException {
-        try {
-            provider.remove(name, value);
-        } catch (IOException e) {
-            LOG.warn("acme: failed to remove the TXT record {}: {}", name, AcmeProblems.describe(e));
-        }
     }
 
     private static Optional<CertificateFailure.Builder> validate(Authorization authorization, String type)
@@ -249,7 +252,7 @@ final class AcmeClient {
         return window.build();
     }
 
-    private boolean hasRenewalInformation() throws AcmeException {
+    private synchronized boolean hasRenewalInformation() throws AcmeException {
         return session.resourceUrlOptional(Resource.RENEWAL_INFO).isPresent();
     }
 

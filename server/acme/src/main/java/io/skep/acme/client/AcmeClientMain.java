@@ -5,6 +5,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.x509.Certificates;
 import io.skep.linux.HostCertificates;
 import io.skep.wire.AcmeRequest;
+import io.skep.wire.CertificateOutcome;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -15,8 +16,8 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 
 /**
- * The child process: reads length-delimited requests from standard input, and writes an outcome for each. All requests
- * have the same settings and account.
+ * The child process: reads length-delimited requests from standard input, and writes an outcome for each, in any order.
+ * All requests have the same settings and account.
  *
  * <p>It exits as soon as its input closes, and leaves a TXT record in place: the next leader continues the challenge.
  */
@@ -36,7 +37,12 @@ public final class AcmeClientMain {
             AcmeRequest request = next;
             Thread.ofPlatform().daemon().start(() -> {
                 try {
-                    client.perform(request).writeDelimitedTo(output);
+                    CertificateOutcome outcome = client.perform(request).toBuilder()
+                            .setName(request.getName())
+                            .build();
+                    synchronized (output) {
+                        outcome.writeDelimitedTo(output);
+                    }
                 } catch (IOException | InterruptedException | LinkageError e) {
                     System.err.println("acme: client failed: " + e);
                     System.exit(1);

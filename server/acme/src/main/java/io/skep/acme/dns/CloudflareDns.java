@@ -60,7 +60,8 @@ public final class CloudflareDns implements DnsProvider {
     }
 
     private String recordsPath(String name) throws IOException, InterruptedException {
-        for (String zone = parent(name); zone.contains("."); zone = parent(zone)) {
+        // The target of a CNAME can be the apex of its zone.
+        for (String zone = name.startsWith("_") ? parent(name) : name; zone.contains("."); zone = parent(zone)) {
             List<JsonView> found = call("GET", "zones?name=" + zone, "").list("result");
             if (!found.isEmpty()) {
                 return "zones/" + found.getFirst().text("id") + "/dns_records";

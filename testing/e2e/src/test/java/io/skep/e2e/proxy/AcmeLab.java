@@ -17,7 +17,9 @@ import java.util.stream.Stream;
 
 /**
  * The ACME CA Pebble and the DNS server Knot, on a lab host of their own. Names under {@code example.test} point to one
- * proxy, except that {@code closed} points to a host without a web server, and {@code missing} has no address.
+ * proxy, except that {@code closed} points to a host without a web server, and {@code missing} has no address. The
+ * challenge of {@code alias} is a CNAME within the zone, that of {@code delegated} one into the zone
+ * {@code other.test}, and all names under {@code dynamic} are CNAMEs. Knot also listens on port 5353.
  */
 final class AcmeLab implements AutoCloseable {
     private static final String KEY = "c2tlcC10ZXN0LWtleS1za2VwLXRlc3Qta2V5LTEyMzQ=";
@@ -55,12 +57,20 @@ final class AcmeLab implements AutoCloseable {
                 ns A %1$s
                 closed A %1$s
                 missing TXT none
+                _acme-challenge.alias CNAME challenge.target
+                _acme-challenge.delegated CNAME challenge.other.test.
+                *.dynamic CNAME router.invalid.
                 * A %2$s
                 """.formatted(address, proxyAddress));
+        write("other.test.zone", """
+                $TTL 60
+                @ SOA ns.example.test. admin 1 60 60 600 1
+                @ NS ns.example.test.
+                """);
         String configuration = write("knot.conf", """
                 server:
                   rundir: %1$s
-                  listen: %2$s@53
+                  listen: [%2$s@53, %2$s@5353]
                 database:
                   storage: %1$s
                 key:
@@ -72,6 +82,9 @@ final class AcmeLab implements AutoCloseable {
                     key: skep
                     action: update
                 zone:
+                  - domain: other.test
+                    storage: %1$s
+                    acl: update
                   - domain: example.test
                     storage: %1$s
                     acl: update
@@ -172,7 +185,7 @@ final class AcmeLab implements AutoCloseable {
     }
 
     Shell.Result zone() {
-        return Shell.run("sh", "-c", knotc() + " zone-read example.test");
+        return Shell.run("sh", "-c", knotc() + " zone-read --");
     }
 
     /** Returns the shell command that controls the DNS server. */

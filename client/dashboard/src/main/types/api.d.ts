@@ -237,10 +237,13 @@ declare namespace Api {
     Service: string;
     Certificate: string;
     CertificateProblem: string;
+    CertificateRetryable?: boolean;
+    Target?: string;
   }
 
   interface Proxy {
     Enabled: boolean;
+    LANDomain: string;
     Routes: ProxyRoute[];
   }
 

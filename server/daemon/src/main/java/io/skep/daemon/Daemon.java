@@ -24,6 +24,7 @@ import io.skep.config.ConfigurationException;
 import io.skep.config.LoadedConfiguration;
 import io.skep.daemon.metrics.MetricSources;
 import io.skep.daemon.metrics.MetricsServer;
+import io.skep.daemon.metrics.RouteSampler;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.gc.ServiceImages;
@@ -46,6 +47,7 @@ import io.skep.notify.NotificationRunner;
 import io.skep.notify.NotificationSender;
 import io.skep.proxy.NodeProxy;
 import io.skep.proxy.RequestLog;
+import io.skep.proxy.RouteCounters;
 import io.skep.task.EngineExecutor;
 import io.skep.task.TaskNode;
 import io.skep.wire.Platform;
@@ -214,11 +216,14 @@ final class Daemon {
             schedule(DockerApiMonitor.PERIOD, new DockerApiMonitor(node, this::apiCertificates, conditions)::check);
         }
         startRunners(node, engine, server, restic);
+        RouteSampler routes = new RouteSampler(
+                proxy, new RouteCounters(configuration.execRoot().resolve("proxy")), usage);
+        schedule(RouteSampler.PERIOD, routes::check);
         if (configuration.metrics().isPresent()) {
             Configuration.Metrics metrics = configuration.metrics().get();
             serveMetrics(
                     metrics.address(),
-                    new MetricSources(info, node, engine, server, this::apiCertificates, metrics.containers()));
+                    new MetricSources(info, node, engine, server, routes, this::apiCertificates, metrics.containers()));
         }
         DashboardProcess dashboard =
                 register("dashboard", new DashboardProcess(server, configuration.execRoot(), conditions));

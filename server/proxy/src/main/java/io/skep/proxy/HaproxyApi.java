@@ -131,6 +131,11 @@ final class HaproxyApi {
         return entries;
     }
 
+    /** Returns the lines of a stick table. */
+    String tableText(String table) throws IOException {
+        return expect("show table " + table, "# table: ");
+    }
+
     /** Returns the files of a certificate list. */
     Set<String> certificates(String list) throws IOException {
         return send("show ssl crt-list " + list)

@@ -24,7 +24,7 @@ final class ProxyRenderer {
     private static final String TEMPLATE = HaproxyDraft.resource(HaproxySetup.CONFIGURATION);
     private static final String MAINTENANCE_FILE = "maintenance.html";
     private static final String MAINTENANCE_PAGE = HaproxyDraft.resource(MAINTENANCE_FILE);
-    private static final Pattern THUMBPRINT = Pattern.compile("[A-Za-z0-9_-]+");
+
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9a-fA-F.:]+");
 
     /** This many of the longest names fit into a runtime command. A wildcard with more is loaded several times. */
@@ -38,8 +38,8 @@ final class ProxyRenderer {
         draft.file(MAINTENANCE_FILE, MAINTENANCE_PAGE);
         draft.map("lan.map", lan(settings, host));
         draft.map("ports.map", ports(settings));
-        String thumbprint = config.getAcmeThumbprint();
-        draft.map("acme.map", THUMBPRINT.matcher(thumbprint).matches() ? Map.of("thumbprint", thumbprint) : Map.of());
+        CertificateRenderer.addTo(draft, config);
+        RouteCounters.addTo(draft);
         TunnelRenderer.addTo(draft, config);
         LoginRenderer.addTo(draft, config);
         RequestRing.addTo(draft, config);

@@ -91,6 +91,14 @@ final class DashboardInviteCommand implements Callable<Integer> {
             terminal.printJson(invitation);
         } else {
             terminal.out().println(invitation.text("URL"));
+            String root = invitation.text("RootURL");
+            if (!root.isEmpty()) {
+                // A link of its own, because the token must not reach a page that is served over plain HTTP.
+                terminal.out().println("\n1. On a new device, first install the cluster's root certificate: " + root);
+                TerminalQrCode.lines(root).forEach(terminal.out()::println);
+                terminal.out().println("SHA-256 fingerprint: " + invitation.text("RootFingerprint"));
+                terminal.out().println("\n2. Open the invitation:");
+            }
             TerminalQrCode.lines(invitation.text("URL")).forEach(terminal.out()::println);
             terminal.out()
                     .println("This link logs in " + user + " as " + role + ". It works once, and expires in "

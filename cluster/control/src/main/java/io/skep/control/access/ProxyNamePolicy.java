@@ -2,12 +2,14 @@ package io.skep.control.access;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.common.network.ProxySyntax;
+import io.skep.control.certificate.KeyHolders;
 import io.skep.control.proxy.ProxyLabels;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.proxy.ProxyRules;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule;
+import io.skep.wire.HostOptions;
 import io.skep.wire.ProxyRule;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.ProxySpec;
@@ -49,7 +51,7 @@ final class ProxyNamePolicy {
         for (ProxyRule rule : ProxyRules.of(wanted)) {
             for (String host : rule.getHostsList()) {
                 String lanName = RouteTable.withoutLanDomain(state, host);
-                if (!isGranted(host) && (lanName.isEmpty() || !(isGranted(lanName) || rights.allows("name", "*")))) {
+                if (!isGranted(host, lanName)) {
                     return "it requests the name " + host + " with the label " + SkepLabel.PROXY_HOST.key()
                             + Grants.hint("name", host);
                 }
@@ -66,6 +68,30 @@ final class ProxyNamePolicy {
         return hosts.stream().anyMatch(other -> ProxySyntax.overlap(host, other));
     }
 
+    /** Returns why a task may not get the keys of its names, or null. Unlike a route, a key is never shared. */
+    @Nullable
+    String keyDenial(HostOptions options) {
+        for (String host : options.getTlsNamesList()) {
+            String lanName = RouteTable.withoutLanDomain(state, host);
+            String request = "it requests the key of " + host + " with the label " + SkepLabel.TLS_NAMES.key();
+            if (ProxySyntax.isWildcard(host)) {
+                return request + ", and a wildcard's key requires the admin role";
+            }
+            if (!isGranted(host, lanName)) {
+                return request + Grants.hint("name", host);
+            }
+            if (hasOtherOwner(host, lanName)
+                    || host.equals(RouteTable.settings(state).getDashboardHost())) {
+                return request + ", but that name is in use outside your operator scope; choose another name";
+            }
+        }
+        return null;
+    }
+
+    private boolean isGranted(String host, String lanName) {
+        return isGranted(host) || (!lanName.isEmpty() && (isGranted(lanName) || rights.allows("name", "*")));
+    }
+
     private boolean isGranted(String name) {
         return rights.allows("name", name)
                 || rights.granted("name")
@@ -79,6 +105,7 @@ final class ProxyNamePolicy {
             ServiceSpec other = service.getSpec();
             boolean updating = service.getUpdateStatus().getState() == UpdateStatus.UpdateState.UPDATING;
             boolean uses = overlaps(ProxyRules.hosts(other), host)
+                    || KeyHolders.names(other).contains(host)
                     || (updating && overlaps(ProxyRules.hosts(service.getPreviousSpec()), host))
                     || (!lanName.isEmpty() && LanNamePolicy.hasName(other, lanName));
             if (uses && rights.roleFor(other.getAnnotations()).getNumber() < AccessRule.Role.OPERATOR_VALUE) {

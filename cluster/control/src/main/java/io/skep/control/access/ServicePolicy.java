@@ -165,6 +165,7 @@ final class ServicePolicy {
                 names.denial(container.getLabelsMap()),
                 denial(spec.getTask(), spec.getAnnotations()),
                 HostOptionPolicy.denial(rights, options),
+                new ProxyNamePolicy(state, rights).keyDenial(options),
                 images.denial(container.getImage(), hadImages),
                 each(container.getUlimitsList(), limit -> UlimitPolicy.denial(rights, limit, had.getUlimitsList())),
                 each(spec.getNetworksList(), this::network),
@@ -218,6 +219,7 @@ final class ServicePolicy {
                 each(container.getSysctlsMap().keySet().stream().sorted().toList(), this::sysctl),
                 privileges(container.getPrivileges()),
                 HostOptionPolicy.denial(rights, container.getHostOptions()),
+                new ProxyNamePolicy(state, rights).keyDenial(container.getHostOptions()),
                 container.getOomScoreAdj() < 0
                         ? "it sets a negative --oom-score-adj, which requires the admin role; use 0 or higher"
                         : null,

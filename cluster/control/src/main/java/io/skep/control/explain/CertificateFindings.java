@@ -1,6 +1,7 @@
 package io.skep.control.explain;
 
 import io.skep.common.HumanDuration;
+import io.skep.common.ShellWords;
 import io.skep.common.Times;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.certificate.CertificateNeed;
@@ -28,6 +29,7 @@ public final class CertificateFindings {
     /** Skep cannot renew a user's own certificate. */
     private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
 
+    private static final String RETRY = "skep proxy retry ";
     private static final Hint ROTATE =
             new Hint("put a valid chain and its key into the secret", "skep secret rotate SECRET FILE");
 
@@ -37,7 +39,12 @@ public final class CertificateFindings {
      * @param summary its issuer and expiry, or the progress of its order
      * @param problem why it needs attention, or empty
      */
-    public record Report(String summary, String problem, List<Hint> hints) {}
+    public record Report(String summary, String problem, List<Hint> hints) {
+        /** Returns whether a retry would start another order. */
+        public boolean isRetryable() {
+            return hints.stream().anyMatch(hint -> hint.command().startsWith(RETRY));
+        }
+    }
 
     private record Cause(String text, String fix) {}
 
@@ -115,7 +122,8 @@ public final class CertificateFindings {
             return new Report(summary, problem, List.of(ROTATE));
         }
         Instant next = OrderBackoff.notBefore(need, attempt, now);
-        String command = failure.getReason() == CertificateFailure.Reason.RATE_LIMIT ? "" : "skep proxy retry " + host;
+        String command =
+                failure.getReason() == CertificateFailure.Reason.RATE_LIMIT ? "" : RETRY + ShellWords.quote(host);
         return new Report(
                 summary,
                 problem + (next.isAfter(now) ? "; next attempt in " + distance(next) : "; retrying"),

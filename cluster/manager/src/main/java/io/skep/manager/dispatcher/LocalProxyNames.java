@@ -4,6 +4,7 @@ import io.skep.control.certificate.CertificateSources;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxySettings;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -26,10 +27,13 @@ final class LocalProxyNames {
             return outside;
         }
         CertificateSources sources = new CertificateSources(state, routes);
-        boolean defaultPort = RouteTable.settings(state).getHttpsPort() == RouteTable.HTTPS_PORT;
+
+        ProxySettings settings = RouteTable.settings(state);
         return outside.stream()
+                .filter(host -> RouteTable.httpsPort(settings, host) == settings.getHttpsPort())
                 .filter(host -> routes.routesOf(host).stream().anyMatch(ProxyRoute::getLanOnly)
-                        || (defaultPort && sources.served(host).isPresent()))
+                        || (settings.getHttpsPort() == RouteTable.HTTPS_PORT
+                                && sources.served(host).isPresent()))
                 .toList();
     }
 

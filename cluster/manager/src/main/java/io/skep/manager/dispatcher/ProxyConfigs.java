@@ -19,6 +19,7 @@ import io.skep.wire.ProxyConfigUpdate;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxyRouteOrBuilder;
 import io.skep.wire.ServedCertificate;
+import io.skep.wire.Service;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,6 +109,10 @@ final class ProxyConfigs {
         ServedCertificates.acmeTokens(state).ifPresent(config::setAcmeTokens);
         CertificateSources.privateCa(state).ifPresent(root -> config.setRootPemBytes(root.getCertificate()));
         for (ProxyRoute.Builder route : config.getRoutesBuilderList()) {
+            Service service = state.services().get(route.getServiceId());
+            if (service != null) {
+                route.setStack(service.getSpec().getAnnotations().getLabelsOrDefault("com.docker.stack.namespace", ""));
+            }
             route.setMaintenance(StackIsolation.isInMaintenance(state, route.getServiceId()));
             if (isOnHost(route)) {
                 route.addAllAddresses(HostBackends.addresses(state, route.getServiceId()));

@@ -10,6 +10,7 @@ import io.skep.api.http.Router;
 import io.skep.api.json.RoleJson;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.PinnedCertificate;
+import io.skep.control.certificate.PrivateRoot;
 import io.skep.control.login.DashboardLogins;
 import io.skep.control.login.DashboardSite;
 import io.skep.control.proxy.RouteTable;
@@ -102,7 +103,8 @@ public final class DashboardEndpoints {
     }
 
     private Reply invite(JsonIn in) {
-        DashboardSite site = DashboardSite.of(clusterProvider.cluster().read());
+        ClusterState state = clusterProvider.cluster().read();
+        DashboardSite site = DashboardSite.of(state);
         if (site == null) {
             throw new ApiException(
                     409, "the dashboard has no address; run \"skep proxy up\" and \"skep dashboard up NAME\" first");
@@ -127,6 +129,10 @@ public final class DashboardEndpoints {
             out.text("ID", login.getId());
             // Browsers do not send a fragment, so the token reaches no log and no link preview.
             out.text("URL", site.origin() + "/login.html#invitation=" + token);
+            PrivateRoot.forHost(state, site.host()).ifPresent(root -> {
+                out.text("RootURL", root.pageUrl());
+                out.text("RootFingerprint", root.fingerprint());
+            });
         }));
     }
 

@@ -162,5 +162,6 @@ public final class ProxyEndpoints {
         CertificateFindings.Report certificate = status.certificate(route);
         out.text("Certificate", certificate.summary());
         out.text("CertificateProblem", certificate.problem());
+        out.flag("CertificateRetryable", certificate.isRetryable());
     }
 }

@@ -73,6 +73,7 @@ final class ClusterMetrics {
         writeServices(tasks);
         writeNodes();
         writeCertificates();
+        new ProxyMetrics(out, sources).writeCertificates(state);
         writeRepositoryBackups();
         writeReplicas();
         writeLocalBackups();

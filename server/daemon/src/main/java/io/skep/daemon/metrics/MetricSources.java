@@ -21,5 +21,6 @@ public record MetricSources(
         SwarmNode node,
         @Nullable Engine engine,
         ApiServer api,
+        RouteSampler routes,
         Supplier<List<X509Certificate>> apiCertificates,
         boolean exposesNames) {}

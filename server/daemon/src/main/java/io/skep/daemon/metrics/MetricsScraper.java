@@ -52,6 +52,7 @@ final class MetricsScraper {
 
         new NodeMetrics(out, sources).write(containers, cluster != null);
         activity.write(out, cluster != null);
+        new ProxyMetrics(out, sources).writeRequests();
         if (cluster != null) {
             new ClusterMetrics(out, sources, cluster, cluster.now()).write(tasks);
         }

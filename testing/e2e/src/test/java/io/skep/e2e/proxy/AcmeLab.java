@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * challenge of {@code alias} is a CNAME within the zone, that of {@code delegated} one into the zone
  * {@code other.test}, and all names under {@code dynamic} are CNAMEs. Knot also listens on port 5353.
  */
-final class AcmeLab implements AutoCloseable {
+public final class AcmeLab implements AutoCloseable {
     private static final String KEY = "c2tlcC10ZXN0LWtleS1za2VwLXRlc3Qta2V5LTEyMzQ=";
     static final String TSIG_SECRET = "hmac-sha256:skep:" + KEY;
 
@@ -35,7 +35,7 @@ final class AcmeLab implements AutoCloseable {
     private final Path directory;
     private final List<Process> processes = new ArrayList<>();
 
-    AcmeLab(Lab lab, String proxyAddress, Duration lifetime) throws IOException {
+    public AcmeLab(Lab lab, String proxyAddress, Duration lifetime) throws IOException {
         assertThat(SERVERS).as("bin/lib/acme-servers creates it").exists();
         this.lab = lab;
         this.address = lab.add(HOST).address();
@@ -155,7 +155,7 @@ final class AcmeLab implements AutoCloseable {
     }
 
     /** Runs {@code skep proxy acme set} for this CA. */
-    void enable(LabHost manager, String... flags) {
+    public void enable(LabHost manager, String... flags) {
         Stream<String> command = Stream.of(
                 "proxy",
                 "acme",
@@ -176,7 +176,7 @@ final class AcmeLab implements AutoCloseable {
         return read("pebble.log").lines().filter(line -> line.contains(text)).count();
     }
 
-    long orders() {
+    public long orders() {
         return logged("Added order");
     }
 

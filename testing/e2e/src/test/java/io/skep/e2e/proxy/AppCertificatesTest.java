@@ -35,7 +35,7 @@ class AppCertificatesTest {
             manager.docker("network", "create", "-doverlay", app).expect();
             cluster.createApp(
                     app,
-                    app + ".home," + app + ".example.test",
+                    "*." + app + ".home," + app + ".home," + app + ".example.test",
                     "--network=" + app,
                     "--user=1000",
                     "--label=io.skep.proxy.access=lan",
@@ -45,7 +45,7 @@ class AppCertificatesTest {
         cluster.awaitResponse(manager.address(), "https://wiki.home", "app: wiki");
         assertThat(exec("wiki", "/usr/bin/curl", "-sS", "https://auth.home").expect())
                 .contains("app: auth");
-        assertThat(exec("auth", "/node", "-e", "fetch('https://wiki.home').then((r) => r.text()).then(console.log)")
+        assertThat(exec("auth", "/node", "-e", "fetch('https://any.wiki.home').then((r) => r.text()).then(console.log)")
                         .expect())
                 .contains("app: wiki");
 
@@ -59,6 +59,9 @@ class AppCertificatesTest {
 
         try (AcmeLab acme = new AcmeLab(lab, manager.address(), Duration.ofDays(90))) {
             filesFollowTheCertificate(manager, acme);
+            assertThat(cluster.curl(manager.address(), "http://wiki.example.test/.well-known/acme-challenge/of-certbot")
+                            .expect())
+                    .contains("app: wiki", "/of-certbot");
         }
     }
 

@@ -6,6 +6,7 @@ import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -60,10 +61,13 @@ class CertificateOrdersTest {
                     "alias.example.test,delegated.example.test,a.dynamic.example.test",
                     "--replicas=0",
                     LAN_ONLY);
-            cluster.createApp("closed", "closed.example.test", "--replicas=0");
-            for (String name : List.of("one", "two", "alias", "a.dynamic", "closed")) {
+            cluster.createApp("closed", "closed.example.test,*.apps.example.test", "--replicas=0");
+            for (String name : List.of("one", "two", "alias", "a.dynamic", "any.apps", "closed")) {
                 acme.awaitTrusted(cluster, manager, name + ".example.test");
             }
+            assertThat(Shell.run("busybox", "nslookup", "any.apps.example.test.", manager.address())
+                            .out())
+                    .contains("any.apps.example.test\nAddress: " + manager.address());
             // Pebble has no recursive resolver here, and cannot follow a CNAME out of the zone. The serial counts the
             // addition and the removal.
             Await.untilMatches(

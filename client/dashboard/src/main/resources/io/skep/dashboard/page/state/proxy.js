@@ -9,4 +9,5 @@ export const proxyStatus = () => poll('skep/proxy', {}, MAX_AGE_MILLIS);
 
 /** @param {Api.Service} service */
 export const routesOf = (service) =>
-  (service.Spec.Labels?.['io.skep.proxy.host'] && proxyStatus().data?.Routes.filter((route) => route.ServiceID === service.ID)) || [];
+  (Object.keys(service.Spec.Labels ?? {}).some((key) => key.startsWith('io.skep.proxy.')) &&
+    proxyStatus().data?.Routes.filter((route) => route.ServiceID === service.ID)) || [];

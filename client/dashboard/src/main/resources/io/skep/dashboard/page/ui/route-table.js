@@ -1,20 +1,35 @@
 // The proxy's routes: links to them, and a table with their certificates.
 
 import { h } from '../lib/dom.js';
-import { capitalize } from '../lib/format.js';
+import { capitalize, formatNumber } from '../lib/format.js';
+import { actionButtons } from './action-dialog.js';
 import { link } from './components.js';
 import { icon } from './icons.js';
 import { table } from './table.js';
+import { recordedUsage } from './usage-charts.js';
 
 /** @param {Api.ProxyRoute} route */
 export const routeLink = ({ URL: href, Host, Path }) =>
-  h('a', { class: 'port name', href, title: href, target: '_blank', rel: 'noreferrer' }, Host + Path, icon('external'));
+  (Host.startsWith('*')
+    ? h('span', { class: 'port name' }, Host + Path)
+    : h('a', { class: 'port name', href, title: href, target: '_blank', rel: 'noreferrer' }, Host + Path, icon('external')));
+
+/**
+ * @param {Api.ProxyRoute} route
+ * @param {string} metric
+ */
+const lastDay = ({ Host, Path }, metric) => (recordedUsage({ kind: 'route', range: '24h' }).data?.Series ?? [])
+  .filter((series) => series.Name === Host + Path)
+  .flatMap((series) => series.Metrics[metric] ?? [])
+  .map((value) => value ?? 0)
+  .reduce((sum, value) => sum + value, 0);
 
 /**
  * @param {Api.ProxyRoute[]} routes
+ * @param {(route: Api.ProxyRoute) => Parameters<typeof actionButtons>[0]} actionsOf
  * @param {{showService?: boolean, whenEmpty?: import('../lib/dom.js').Child}} [options]
  */
-export const routeTable = (routes, { showService = false, whenEmpty = '' } = {}) => table({
+export const routeTable = (routes, actionsOf, { showService = false, whenEmpty = '' } = {}) => table({
   label: 'HTTPS names',
   rows: routes,
   key: (route) => route.URL,
@@ -27,10 +42,17 @@ export const routeTable = (routes, { showService = false, whenEmpty = '' } = {})
     },
     showService && {
       title: 'Service',
-      cell: (route) => (route.Dashboard ? 'dashboard' : link(route.Service, 'service', route.ServiceID)),
+      cell: (route) => (route.ServiceID ? link(route.Service, 'service', route.ServiceID) : route.Dashboard ? 'dashboard' : route.Target),
       sortKey: (route) => route.Service,
     },
     { title: 'Clients', style: 'nowrap', cell: (route) => (route.Access === 'lan' ? 'LAN only' : 'public'), sortKey: (route) => route.Access },
-    { title: 'Certificate', cell: (route) => route.Certificate },
+    { title: 'Certificate', cell: (route) => [route.Certificate, ' ', actionButtons(actionsOf(route))] },
+    {
+      title: 'Requests, 24 h',
+      style: 'number',
+      cell: (route) => link(formatNumber(lastDay(route, 'Requests')), 'https', route.Host + route.Path),
+      sortKey: (route) => lastDay(route, 'Requests'),
+    },
+    { title: '5xx', style: 'number', cell: (route) => formatNumber(lastDay(route, 'ServerErrors')), sortKey: (route) => lastDay(route, 'ServerErrors') },
   ],
 });

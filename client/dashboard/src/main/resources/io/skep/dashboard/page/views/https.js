@@ -1,16 +1,40 @@
-// The names that the proxy serves, with their certificates.
+// The names that the proxy serves, with their certificates and requests: all of them, or one route.
 
+import { addName, downloadRoot, routeActions } from '../actions/proxy-actions.js';
+import { h } from '../lib/dom.js';
+import { formatNumber } from '../lib/format.js';
 import { proxyStatus } from '../state/proxy.js';
+import { actionButtons, guardedButton } from '../ui/action-dialog.js';
 import { card, code, empty, pageHeader, search, whenLoaded } from '../ui/components.js';
 import { routeTable } from '../ui/route-table.js';
+import { historyCard } from '../ui/usage-charts.js';
 
-export default function httpsPage() {
+const CHARTS = [['Requests', 'Requests'], ['ClientErrors', 'Client errors (4xx)'], ['ServerErrors', 'Server errors (5xx)']]
+  .map(([metric, label]) => ({ metric, label, format: formatNumber, total: true }));
+
+/** @param {string} name the route's host and path */
+const routePage = (name) => [
+  pageHeader({ title: name, parent: ['All names', 'https'] }),
+  card('', whenLoaded(proxyStatus(), ({ Routes }) =>
+    routeTable(Routes.filter(({ Host, Path }) => Host + Path === name), routeActions, { showService: true, whenEmpty: 'This route no longer exists.' }))),
+  historyCard('Traffic', { kind: 'route', name }, CHARTS),
+];
+
+/** @param {import('../lib/route.js').Route} location */
+export default function httpsPage({ id }) {
+  if (id) {
+    return routePage(id);
+  }
+  const proxy = proxyStatus().data;
   const { field, matches, active } = search('Search names');
-  const whenEmpty = active ? 'No name matches your search.' : ['No names yet. Give a service the label ', code('io.skep.proxy.host'), '.'];
+  const whenEmpty = active ? 'No name matches your search.' : ['No names yet. Add one, or give a service the label ', code('io.skep.proxy.host'), '.'];
+  const actions = h('div', { class: 'actions' },
+    field, proxy?.Enabled && proxy.LANDomain && guardedButton('Download root', '', downloadRoot), actionButtons([addName()], 'primary'));
   return [
-    pageHeader({ title: 'HTTPS', actions: field }),
+    pageHeader({ title: 'HTTPS', actions }),
     card('', whenLoaded(proxyStatus(), ({ Enabled, Routes }) => (Enabled
-      ? routeTable(Routes.filter((route) => matches(route.URL, route.Service)), { showService: true, whenEmpty })
+      ? routeTable(Routes.filter((route) => matches(route.URL, route.Service, route.Target)), routeActions, { showService: true, whenEmpty })
       : empty('The proxy is not running. Start it with ', code('skep proxy up'), '.')))),
+    proxy?.Enabled && historyCard('Traffic of all routes', { kind: 'route' }, CHARTS),
   ];
 }

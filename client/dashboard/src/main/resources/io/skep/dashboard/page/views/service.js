@@ -1,5 +1,6 @@
 // One service: its diagnosis, update progress, tasks, settings and logs.
 
+import { addName, routeActions } from '../actions/proxy-actions.js';
 import { serviceActions } from '../actions/service-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize, compareText, plural } from '../lib/format.js';
@@ -43,7 +44,7 @@ function details(service) {
     updateCard(service),
     unhealthy && diagnosis('service', service.ID, tasks),
     columns([
-      routes.length > 0 && card('HTTPS', routeTable(routes)),
+      routes.length > 0 && card('HTTPS', routeTable(routes, routeActions)),
       card('Tasks', taskTable(current)),
       usageCard(service.ID, { kind: 'service', name: service.Spec.Name }),
       past.length > 0 && card('Task history', taskTable(past, { history: true })),
@@ -65,7 +66,7 @@ export default function servicePage(route) {
     stack && ['stack ', link(stack, 'stack', stack)],
   ], ' · ');
   return [
-    pageHeader({ title: service.Spec.Name, parent: PARENT, status: observedStatus(service), subtitle, actions: actionBar(serviceActions(service)) }),
+    pageHeader({ title: service.Spec.Name, parent: PARENT, status: observedStatus(service), subtitle, actions: actionBar([addName(service), ...serviceActions(service)]) }),
     tabs(route, { '': 'Details', logs: 'Logs' }),
     route.tab === 'logs' ? logViewer('service', service.ID) : details(service),
   ];

@@ -37,7 +37,10 @@ export const routeTable = (routes, actionsOf, { showService = false, whenEmpty =
   columns: [
     {
       title: 'Name',
-      cell: (route) => [routeLink(route), route.CertificateProblem && h('small', { class: 'error' }, capitalize(route.CertificateProblem))],
+      cell: (route) => [
+        routeLink(route),
+        route.CertificateProblem && h('small', { class: 'error', style: { maxWidth: '28rem' } }, capitalize(route.CertificateProblem)),
+      ],
       sortKey: (route) => route.URL,
     },
     showService && {

@@ -34,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provides the files of the {@code io.skep.tls} labels in {@code /run/tls}, from the proxy's configuration, on the
- * tmpfs of {@link TaskFiles}. Each entry is a link to a directory, so that a certificate and its key change together. A
- * running task keeps its files while there are no newer ones. Thread-safe.
+ * Provides certificates, keys and the private root in {@code /run/tls}, from the proxy's configuration, on the tmpfs of
+ * {@link TaskFiles}. Each entry is a link to a directory, so that a certificate and its key change together. A running
+ * task keeps its files while there are no newer ones. Thread-safe.
  */
 final class TaskCertificates {
     private static final Logger LOG = LoggerFactory.getLogger(TaskCertificates.class);

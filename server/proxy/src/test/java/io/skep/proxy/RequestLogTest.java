@@ -81,7 +81,7 @@ class RequestLogTest {
             await(() -> ProcessHandle.of(unlogged)
                     .flatMap(process -> process.info().command())
                     .isEmpty());
-            request("/" + "x".repeat(3000), "{\"log\":\"192.0.2.9 308 ");
+            request("/{\"log\":\"192.0.2.9" + "x".repeat(3000), "a.home");
             await(() -> lines().size() >= 3);
         }
         assertThat(lines()).hasSize(3).noneMatch(line -> line.contains("secret") || line.length() > 600);
@@ -92,8 +92,9 @@ class RequestLogTest {
         int start = manual.indexOf("[Definition]");
         String filter = manual.substring(start, manual.indexOf("```", start));
         assertThat(fail2ban(filter)).isEmpty();
-        // Without a backend, only redirects are at hand; newer HAProxy versions reject the forged name.
-        assertThat(fail2ban(filter.replace("40[13]", "(?:308|400)")))
+        // Without a backend, only redirects are at hand.
+        assertThat(fail2ban(filter.replace("40[13]", "308")))
+                .as("%s", lines())
                 .hasSize(3)
                 .allMatch(found -> found.startsWith("127.0.0.1 "))
                 .allMatch(found -> Math.abs(Double.parseDouble(found.substring(10))

@@ -205,7 +205,7 @@ final class PinnedVolumesTest {
         String owner = pinnedDatabase();
         cluster.setAvailability(owner, Availability.DRAIN);
         settle();
-        assertThat(pending(DB)).singleElement().asString().contains("which is drained", "--availability active");
+        assertThat(pending(DB)).singleElement().asString().contains("which is drained", "skep node resume");
 
         cluster.setAvailability(owner, Availability.ACTIVE);
         settle();

@@ -164,6 +164,16 @@ class AccessOverTlsTest {
         server.close();
     }
 
+    private void upgradeManager() {
+        Node manager = Objects.requireNonNull(cluster.read().nodes().get(FakeCluster.MANAGER_ID));
+        var _ = cluster.execute(Command.newBuilder()
+                .setRegisterNode(RegisterNode.newBuilder()
+                        .setNodeId(manager.getId())
+                        .setManagerId(manager.getId())
+                        .setDescription(manager.getDescription().toBuilder().setFeatureLevel(FeatureLevel.CURRENT)))
+                .build());
+    }
+
     private void change(UpdateAccess.Builder change) {
         var _ = cluster.execute(Command.newBuilder().setUpdateAccess(change).build());
     }
@@ -372,13 +382,7 @@ class AccessOverTlsTest {
 
     @Test
     void volumesAreVisibleOnlyInTheirStack() throws Exception {
-        Node manager = Objects.requireNonNull(cluster.read().nodes().get(FakeCluster.MANAGER_ID));
-        var _ = cluster.execute(Command.newBuilder()
-                .setRegisterNode(RegisterNode.newBuilder()
-                        .setNodeId(manager.getId())
-                        .setManagerId(manager.getId())
-                        .setDescription(manager.getDescription().toBuilder().setFeatureLevel(FeatureLevel.CURRENT)))
-                .build());
+        upgradeManager();
         assertThat(post("root", "/skep/volume-policy", "{'Policy': 'pinned'}").status())
                 .isEqualTo(200);
         for (String stack : List.of("shop", "bank")) {
@@ -715,6 +719,8 @@ class AccessOverTlsTest {
 
     @Test
     void onlyItsOperatorsStopStartAndRestartAService() throws Exception {
+        assertThat(post("otto", "/skep/services/shop_web/stop", "{}").body()).contains("needs feature level 6");
+        upgradeManager();
         for (String verb : List.of("stop", "start", "restart")) {
             String path = "/skep/services/shop_web/" + verb;
             assertThat(post("vera", path, "{}").status()).isEqualTo(403);

@@ -179,7 +179,7 @@ class CiPipelineTest {
         String own = "localhost:5000/own:1";
         stock.docker("tag", base, own).expect();
         assertThat(stock.docker("push", own).expectFailure())
-                .contains("--label-add io.skep.registry=push " + stock.name());
+                .contains("skep node label " + stock.name() + " io.skep.registry=push");
         first.docker("node", "update", "--label-add", "io.skep.registry=push", stock.name())
                 .expect();
         stock.docker("push", own).expect();

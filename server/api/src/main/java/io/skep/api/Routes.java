@@ -9,6 +9,7 @@ import io.skep.api.auth.OwnAccessEndpoints;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backend.EngineProvider;
+import io.skep.api.backup.ManagerBackupCluster;
 import io.skep.api.backup.RepositoryEndpoints;
 import io.skep.api.backup.StateBackupEndpoints;
 import io.skep.api.distribution.RegistryAdminEndpoints;
@@ -197,7 +198,11 @@ public final class Routes {
     private static void addFilesAndHistory(
             Router router, EngineInfo engine, SwarmNode node, Supplier<CallerPermissions> permissions) {
         new UsageHistoryEndpoints(new ClusterProvider(node), permissions).addTo(router);
-        new VolumeFileEndpoints(node, ResticDirectories.of(engine.dataRoot(), engine.execRoot()), permissions)
+        new VolumeFileEndpoints(
+                        node,
+                        cluster -> new ManagerBackupCluster(node, cluster, null),
+                        ResticDirectories.of(engine.dataRoot(), engine.execRoot()),
+                        permissions)
                 .addTo(router);
     }
 

@@ -10,6 +10,7 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.HintJson;
+import io.skep.api.json.SnapshotJson;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.mount.MountStatus;
@@ -246,14 +247,7 @@ public final class RepositoryEndpoints {
                 Lookups.requireCluster(cluster.read()).getBackups().hasSettings()
                         ? new BackupRunner(cluster, directories).snapshots()
                         : List.of();
-        return Reply.json(JsonOut.object(out -> out.array("Snapshots", snapshots, RepositoryEndpoints::write)));
-    }
-
-    public static void write(JsonOut out, ResticSnapshot snapshot) {
-        out.text("Snapshot", snapshot.shortId());
-        time(out, "Time", snapshot.time());
-        out.text("Tag", snapshot.tag());
-        out.textOrOmit("Generation", snapshot.generation().replaceFirst(".*/", ""));
+        return Reply.json(JsonOut.object(out -> out.array("Snapshots", snapshots, SnapshotJson::write)));
     }
 
     /** Works on any node, because it precedes the restore of a cluster. */
@@ -280,7 +274,7 @@ public final class RepositoryEndpoints {
         ResticSnapshot snapshot = runner.find(ResticSnapshot.REGISTRY, "", at);
         List<String> missing = runner.restoreRegistry(snapshot);
         return Reply.json(JsonOut.object(out -> {
-            write(out, snapshot);
+            SnapshotJson.write(out, snapshot);
             out.texts(
                     "Warnings",
                     missing.isEmpty()
@@ -296,7 +290,7 @@ public final class RepositoryEndpoints {
         ResticSnapshot snapshot = runner.find(ResticSnapshot.FILES, "", at);
         List<StackFileTree> missing = runner.restoreFiles(snapshot);
         return Reply.json(JsonOut.object(out -> {
-            write(out, snapshot);
+            SnapshotJson.write(out, snapshot);
             out.texts(
                     "Warnings",
                     missing.isEmpty()
@@ -321,7 +315,7 @@ public final class RepositoryEndpoints {
             throw new ApiException(500, "failed to restore volume " + name + ": " + job.getError());
         }
         return Reply.json(JsonOut.object(out -> {
-            write(out, snapshot);
+            SnapshotJson.write(out, snapshot);
             out.text("Node", DisplayFormat.name(target));
             out.texts("Warnings", RestoreTarget.warnings(state, name, target));
         }));

@@ -3,17 +3,17 @@ package io.skep.api.volume;
 import io.netty.handler.codec.http.QueryStringEncoder;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.NodeRequests;
-import io.skep.api.backup.ManagerBackupCluster;
-import io.skep.api.backup.RepositoryEndpoints;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
+import io.skep.api.json.SnapshotJson;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticFiles;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.BackupRunner;
 import io.skep.common.EngineException;
 import io.skep.common.files.DirectoryPage;
@@ -26,6 +26,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.file.RebasedArchive;
+import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -37,6 +38,7 @@ import java.io.OutputStream;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,14 +52,18 @@ public final class VolumeFileEndpoints {
     private static final Logger LOG = LoggerFactory.getLogger(VolumeFileEndpoints.class);
     private static final String LATEST = "latest";
 
-    private final SwarmNode self;
+    private final Function<ClusterAccess, BackupCluster> backupCluster;
     private final ClusterProvider clusterProvider;
     private final ResticDirectories directories;
     private final Supplier<CallerPermissions> permissions;
 
     /** @param self the unfiltered node, because no operator's view has the repository */
-    public VolumeFileEndpoints(SwarmNode self, ResticDirectories directories, Supplier<CallerPermissions> permissions) {
-        this.self = self;
+    public VolumeFileEndpoints(
+            SwarmNode self,
+            Function<ClusterAccess, BackupCluster> backupCluster,
+            ResticDirectories directories,
+            Supplier<CallerPermissions> permissions) {
+        this.backupCluster = backupCluster;
         this.clusterProvider = new ClusterProvider(self);
         this.directories = directories;
         this.permissions = permissions;
@@ -105,7 +111,7 @@ public final class VolumeFileEndpoints {
     }
 
     private BackupRunner backups() {
-        return new BackupRunner(new ManagerBackupCluster(self, clusterProvider.cluster(), null), directories);
+        return new BackupRunner(backupCluster.apply(clusterProvider.cluster()), directories);
     }
 
     private Reply snapshots(String name) throws IOException, InterruptedException {
@@ -117,7 +123,7 @@ public final class VolumeFileEndpoints {
                                 .filter(each -> each.tag().equals(ResticSnapshot.volumeTag(name)))
                                 .toList()
                         : List.of();
-        return Reply.json(JsonOut.object(out -> out.array("Snapshots", snapshots, RepositoryEndpoints::write)));
+        return Reply.json(JsonOut.object(out -> out.array("Snapshots", snapshots, SnapshotJson::write)));
     }
 
     private ResticSnapshot snapshot(Call call, String name) throws IOException, InterruptedException {
@@ -157,7 +163,7 @@ public final class VolumeFileEndpoints {
             VolumeEntry listed = files.find(path, false, entry -> page.offer(entry.name(), entry))
                     .entry();
             return Reply.json(JsonOut.object(out -> {
-                RepositoryEndpoints.write(out, snapshot);
+                SnapshotJson.write(out, snapshot);
                 VolumeFileFormat.writeListing(out, listed, page.entries(), page);
             }));
         }
@@ -226,7 +232,7 @@ public final class VolumeFileEndpoints {
                     409, "volume " + name + " was moved or replaced during the restore; repeat the command");
         }
         return Reply.json(JsonOut.object(out -> {
-            RepositoryEndpoints.write(out, snapshot);
+            SnapshotJson.write(out, snapshot);
             out.text("Node", DisplayFormat.name(node));
             out.textOrOmit("Replaced", kept);
         }));

@@ -164,6 +164,25 @@ class LoginRendererTest {
         assertThat(curl("a", "/", "-HAccept: text/html")).contains("skep dashboard up");
     }
 
+    @Test
+    void aTunnelsClientsAreNeverExempt() throws Exception {
+        int port;
+        try (ServerSocket free = new ServerSocket(0)) {
+            port = free.getLocalPort();
+        }
+        config.getSettingsBuilder()
+                .addLanSubnets("127.0.0.0/8")
+                .getTunnelBuilder()
+                .setPort(port)
+                .addSources("127.0.0.1/32")
+                .setClientAddress("x-forwarded-for");
+        apply();
+        String client = "-HX-Forwarded-For: 127.0.0.1";
+        assertThat(curl(port, "http://tv.apps.home", client)).startsWith("HTTP/1.1 401");
+        assertThat(curl(port, "http://tv.apps.home", client, cookie("a1", "tv")))
+                .contains(ADMITTED);
+    }
+
     private void apply() throws Exception {
         String binary =
                 SearchPath.find(System.getProperty("skep.haproxy", "haproxy")).orElseThrow();
@@ -209,16 +228,12 @@ class LoginRendererTest {
     }
 
     private String curl(String app, String path, String... options) throws IOException {
+        return curl(config.getSettings().getHttpsPort(), "https://" + app + ".apps.home" + path, options);
+    }
+
+    private static String curl(int port, String url, String... options) throws IOException {
         List<String> command = new ArrayList<>(List.of(
-                "curl",
-                "-sik",
-                "-m30",
-                "--noproxy",
-                "*",
-                "--path-as-is",
-                "--connect-to",
-                "::127.0.0.1:" + config.getSettings().getHttpsPort(),
-                "https://" + app + ".apps.home" + path));
+                "curl", "-sik", "-m30", "--noproxy", "*", "--path-as-is", "--connect-to", "::127.0.0.1:" + port, url));
         command.addAll(List.of(options));
         try (InputStream out = new ProcessBuilder(command).start().getInputStream()) {
             return new String(out.readAllBytes(), UTF_8);

@@ -5,19 +5,27 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultHttpRequest;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.ReferenceCountUtil;
+import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -76,7 +84,53 @@ public final class ApiExchange {
     /** Sends a request, which the caller still has to release, and reads the head of the response. */
     public static ApiExchange send(EngineConnection connection, FullHttpRequest request) throws UnreachableException {
         ApiExchange exchange = new ApiExchange(connection);
+        exchange.write(request.retainedDuplicate());
+        return withHead(exchange);
+    }
+
+    /** Writes the body of a request. */
+    @FunctionalInterface
+    public interface BodyWriter {
+        void writeTo(OutputStream out) throws IOException;
+    }
+
+    /** Sends a PUT request with a body of any size, and reads the head of the response. */
+    public static ApiExchange upload(EngineConnection connection, String path, String type, BodyWriter body)
+            throws IOException {
+        ApiExchange exchange = new ApiExchange(connection);
+        DefaultHttpRequest request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.PUT, path);
+        request.headers().set(HttpHeaderNames.HOST, "engine").set(HttpHeaderNames.CONTENT_TYPE, type);
+        HttpUtil.setTransferEncodingChunked(request, true);
         exchange.write(request);
+        try {
+            OutputStream chunks = new BufferedOutputStream(exchange.new Chunks(), 1 << 16);
+            body.writeTo(chunks);
+            chunks.flush();
+            exchange.write(LastHttpContent.EMPTY_LAST_CONTENT);
+        } catch (IOException e) {
+            if (exchange.writeFailure == null) {
+                throw e;
+            }
+        }
+        return withHead(exchange);
+    }
+
+    private final class Chunks extends OutputStream {
+        @Override
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            ApiExchange.this.write(new DefaultHttpContent(Unpooled.wrappedBuffer(bytes, offset, length)));
+            if (writeFailure != null) {
+                throw writeFailure;
+            }
+        }
+    }
+
+    private static ApiExchange withHead(ApiExchange exchange) throws UnreachableException {
         if (!(exchange.next() instanceof HttpResponse response)) {
             throw exchange.unreachable(exchange.readFailure == null ? exchange.writeFailure : exchange.readFailure);
         }
@@ -87,8 +141,8 @@ public final class ApiExchange {
         return exchange;
     }
 
-    private void write(FullHttpRequest request) {
-        http.writeOutbound(request.retainedDuplicate());
+    private void write(HttpObject message) {
+        http.writeOutbound(message);
         try {
             for (ByteBuf part = http.readOutbound(); part != null; part = http.readOutbound()) {
                 try {
@@ -183,6 +237,25 @@ public final class ApiExchange {
     /** Returns a body of any size as a stream. Reading fails at the end of a truncated body. */
     public InputStream bodyStream() {
         return new Body();
+    }
+
+    /** Returns the bytes that follow a response with status 101. */
+    public InputStream upgradedStream() {
+        ByteArrayOutputStream early = new ByteArrayOutputStream();
+        http.finish();
+        for (Object part = http.readInbound(); part != null; part = http.readInbound()) {
+            if (part instanceof ByteBuf raw) {
+                early.writeBytes(ByteBufUtil.getBytes(raw));
+            }
+            ReferenceCountUtil.release(part);
+        }
+        return new SequenceInputStream(
+                new ByteArrayInputStream(early.toByteArray()), new FilterInputStream(connection.input()) {
+                    @Override
+                    public void close() {
+                        // The caller owns the connection, and closing a TLS stream would wait for a blocked writer.
+                    }
+                });
     }
 
     private final class Body extends InputStream {

@@ -15,6 +15,7 @@ final class HelpLayout {
                     "Monitor and troubleshoot",
                     List.of("status", "why", "logs", "notify", "top", "dashboard", "net", "doctor")),
             new Section("Control services", List.of("service", "restart", "stop", "start")),
+            new Section("Work in containers", List.of("exec", "run", "cp", "forward")),
             new Section("Manage data", List.of("volume", "backup")),
             new Section(
                     "Manage the cluster",

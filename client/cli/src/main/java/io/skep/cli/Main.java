@@ -9,6 +9,10 @@ import io.skep.cli.cluster.ClusterCommand;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormerSpelling;
 import io.skep.cli.config.ConfigCommand;
+import io.skep.cli.container.CopyCommand;
+import io.skep.cli.container.ExecCommand;
+import io.skep.cli.container.ForwardCommand;
+import io.skep.cli.container.RunCommand;
 import io.skep.cli.daemon.DaemonCommand;
 import io.skep.cli.dashboard.DashboardCommand;
 import io.skep.cli.doctor.DoctorCommand;
@@ -105,6 +109,8 @@ public final class Main implements Runnable {
                 .setOut(raw.out())
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
+                // An argument such as @data.json belongs to the command in the container.
+                .setExpandAtFiles(!Set.of("exec", "run", "cp").contains(selected))
 
                 // A context may be named "backup" or "cluster".
                 .setAllowSubcommandsAsOptionParameters(true)
@@ -129,6 +135,10 @@ public final class Main implements Runnable {
         all.put("cluster", () -> ClusterCommand.commandLine(raw));
         all.put("completion", () -> new CommandLine(new CompletionCommand(terminal)));
         all.put("config", () -> ConfigCommand.commandLine(terminal));
+        all.put("cp", () -> new CommandLine(new CopyCommand(terminal)));
+        all.put("exec", () -> ExecCommand.commandLine(terminal));
+        all.put("forward", () -> new CommandLine(new ForwardCommand(terminal)));
+        all.put("run", () -> RunCommand.commandLine(terminal));
         all.put("daemon", () -> DaemonCommand.commandLine(terminal));
         all.put("devices", () -> new CommandLine(new DevicesCommand(terminal)));
         all.put("doctor", () -> new CommandLine(new DoctorCommand(terminal)));

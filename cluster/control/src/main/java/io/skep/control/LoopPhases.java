@@ -15,6 +15,7 @@ import io.skep.control.follow.DeploymentRetries;
 import io.skep.control.follow.WaitingDeployments;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
+import io.skep.control.oneoff.OneOffSupervisor;
 import io.skep.control.orchestrator.GlobalOrchestrator;
 import io.skep.control.orchestrator.JobOrchestrator;
 import io.skep.control.orchestrator.RemovedServiceCleaner;
@@ -121,7 +122,7 @@ final class LoopPhases {
      * replace or remove a task whose data is not recorded yet.
      */
     private List<Loop> bookkeeping() {
-        return List.of(slots, new RemovedServiceCleaner(state), binds, data);
+        return List.of(slots, new RemovedServiceCleaner(state), new OneOffSupervisor(state), binds, data);
     }
 
     /** Precedes orchestration, which stops the tasks of a drained node unless they or their volumes are moving. */

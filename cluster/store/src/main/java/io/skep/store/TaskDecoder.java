@@ -147,6 +147,9 @@ final class TaskDecoder {
         if (!rest.getNetworkTaskId().isEmpty()) {
             task.setNetworkTaskId(rest.getNetworkTaskId());
         }
+        if (rest.hasOneOff()) {
+            task.setOneOff(rest.getOneOff());
+        }
         if (rest.getHeld()) {
             task.setHeld(true);
         }

@@ -214,6 +214,9 @@ final class TaskEncoder {
                 change.getRestBuilder().setNetworkTaskId(after.getNetworkTaskId());
             }
         }
+        if (!after.getOneOff().equals(before.getOneOff())) {
+            change.getRestBuilder().setOneOff(after.getOneOff());
+        }
         if (after.getHeld() && !before.getHeld()) {
             change.getRestBuilder().setHeld(true);
         } else if (before.getHeld() && !after.getHeld()) {

@@ -43,6 +43,7 @@ final class HijackedConnection implements DuplexStream {
     private int drainedBytes;
     private long drainedNanos;
     private int trickleCount;
+    private boolean inputBegun;
     private boolean inputEnded;
     private boolean ended;
 
@@ -98,6 +99,11 @@ final class HijackedConnection implements DuplexStream {
     /** Returns whether the client requests an upgrade to HTTP/2 (h2c). */
     static boolean isHttp2(HttpHeaders request) {
         return request.containsValue(HttpHeaderNames.UPGRADE, "h2c", true);
+    }
+
+    /** Returns whether the client of a raw stream has sent input, and not its end. */
+    synchronized boolean expectsInput() {
+        return inputBegun && !inputEnded && !ended && !http2 && !Call.isWebSocket(request);
     }
 
     boolean hasBegun() {
@@ -157,6 +163,7 @@ final class HijackedConnection implements DuplexStream {
         byte[] piece = new byte[bytes.readableBytes()];
         bytes.readBytes(piece);
         queue.add(piece);
+        inputBegun = true;
         queuedBytes += piece.length;
         drainedBytes += piece.length;
         if (queuedBytes >= QUEUE_BYTES_MAX) {

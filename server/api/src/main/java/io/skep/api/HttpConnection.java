@@ -306,8 +306,24 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             }
             LOG.debug("{} {} {}", method, request.uri(), reply.status());
             ByteBuf last = reply instanceof Reply.Buffered whole ? plain(whole) : Unpooled.EMPTY_BUFFER;
-            channel.writeAndFlush(last).addListener(ChannelFutureListener.CLOSE);
+            channel.writeAndFlush(last).addListener(_ -> closeHijacked(context, taken));
         });
+    }
+
+    /** A process may exit before it has read its input. A reset would then cost a slow client the end of the output. */
+    private void closeHijacked(ChannelHandlerContext context, HijackedConnection taken) {
+        if (stopping || !taken.expectsInput() || !(context.channel() instanceof DuplexChannel channel)) {
+            var _ = context.close();
+            return;
+        }
+        taken.end();
+        duplex = null;
+        busy = false;
+        lingering = true;
+        startTimer(context, REQUEST_TIME_MAX);
+        SslHandler tls = context.pipeline().get(SslHandler.class);
+        var _ = tls == null ? channel.shutdownOutput() : tls.closeOutbound();
+        channel.config().setAutoRead(true);
     }
 
     private ByteBuf plain(Reply.Buffered reply) {

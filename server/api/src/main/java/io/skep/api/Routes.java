@@ -21,6 +21,7 @@ import io.skep.api.engine.ContainerFileEndpoints;
 import io.skep.api.engine.ExecEndpoints;
 import io.skep.api.engine.ImageEndpoints;
 import io.skep.api.engine.PinnedElsewhere;
+import io.skep.api.engine.PortForwardEndpoint;
 import io.skep.api.engine.StatsEndpoints;
 import io.skep.api.engine.VolumeEndpoints;
 import io.skep.api.files.FileTreeEndpoints;
@@ -47,6 +48,7 @@ import io.skep.api.swarm.ImageUpdateEndpoints;
 import io.skep.api.swarm.JobEndpoints;
 import io.skep.api.swarm.NetworkEndpoints;
 import io.skep.api.swarm.NodeEndpoints;
+import io.skep.api.swarm.OneOffEndpoint;
 import io.skep.api.swarm.OwnerFilesEndpoints;
 import io.skep.api.swarm.RotationEndpoints;
 import io.skep.api.swarm.SecretEndpoints;
@@ -263,6 +265,7 @@ public final class Routes {
         new StackCheckEndpoints(clusterProvider, surveyor.dataChanges()).addTo(router);
         new StackUpdateEndpoints(clusterProvider, surveyor).addTo(router);
         new StackProgressEndpoints(clusterProvider, surveyor.dataChanges()::state).addTo(router);
+        new OneOffEndpoint(clusterProvider).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);
         new ServiceLogEndpoints(clusterProvider).addTo(router);
         new AccessEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);
@@ -289,6 +292,7 @@ public final class Routes {
     static void addContainers(Router router, EngineProvider engineProvider) {
         new ContainerEndpoints(engineProvider).addPerContainerEndpoints(router);
         new ExecEndpoints(engineProvider).addTo(router);
+        new PortForwardEndpoint(engineProvider).addTo(router);
         new ContainerFileEndpoints(engineProvider).addTo(router);
         new StatsEndpoints(engineProvider).addTo(router);
     }

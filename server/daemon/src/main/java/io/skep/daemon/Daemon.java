@@ -16,6 +16,7 @@ import io.skep.common.EngineException;
 import io.skep.common.HostAndPort;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
+import io.skep.common.Signals;
 import io.skep.common.SteadyClock;
 import io.skep.config.Configuration;
 import io.skep.config.Configuration.LogLevel;

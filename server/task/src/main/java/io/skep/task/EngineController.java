@@ -462,7 +462,8 @@ final class EngineController implements TaskController {
         if (!isStarting(found.record().getState())) {
             announce(found);
         }
-        TaskObserver running = new TaskObserver(executor, task, found, report(), statusListener);
+        TaskObserver running =
+                task.hasOneOff() ? null : new TaskObserver(executor, task, found, report(), statusListener);
         observer = running;
         awaitChange(found, cancellation, state -> !isRunning(state) || isUnhealthy(state), running);
         ContainerState state = found.record().getState();

@@ -37,7 +37,7 @@ final class TaskAnnouncement {
         return new EndpointAnnouncement(
                 TaskTemplates.name(task),
                 names,
-                task.getServiceAnnotations().getName(),
+                task.hasOneOff() ? "" : task.getServiceAnnotations().getName(),
                 task.getServiceId(),
                 fixedAliases(task, attachment),
                 virtualIp(task, attachment.getNetwork().getId()),
@@ -85,7 +85,9 @@ final class TaskAnnouncement {
         Set<Integer> ports = TaskPorts.served(task);
         ports.addAll(TaskPorts.published(task, PortConfig.Protocol.UDP));
         return new TaskDnsNames(
-                task.getServiceAnnotations().getName(),
+                task.hasOneOff()
+                        ? TaskTemplates.name(task)
+                        : task.getServiceAnnotations().getName(),
                 aliases,
                 task.getEndpoint().getVirtualIpsCount() > 0,
                 ComposeBehaviour.appliesTo(task),

@@ -96,6 +96,7 @@ record TaskContainer(String name, CreateContainer create) {
                 .setHostname(templates.expand("hostname", spec.getHostname()))
                 .setTty(spec.getTty())
                 .setOpenStdin(spec.getOpenStdin())
+                .setStdinOnce(task.hasOneOff())
                 .setStopSignal(spec.getStopSignal())
                 .putAllLabels(spec.getLabelsMap())
                 .putAllLabels(labels(task));
@@ -155,6 +156,7 @@ record TaskContainer(String name, CreateContainer create) {
         HostConfig.Builder host = HostConfig.newBuilder()
                 .setResources(resources(task, spec))
                 .addAllGroupAdd(spec.getGroupsList())
+                .addAllConsoleSize(task.getOneOff().getConsoleSizeList())
                 .setReadonlyRootfs(spec.getReadOnly())
                 .putAllSysctls(spec.getSysctlsMap())
                 .addAllCapAdd(spec.getCapabilityAddList())

@@ -12,7 +12,7 @@ final class TaskTemplates {
 
     TaskTemplates(Task task, TaskNode node) {
         values = new TemplateContext(
-                task.getServiceId(),
+                task.hasOneOff() ? task.getOneOff().getServiceId() : task.getServiceId(),
                 task.getServiceAnnotations().getName(),
                 task.getServiceAnnotations().getLabelsMap(),
                 task.getNodeId(),

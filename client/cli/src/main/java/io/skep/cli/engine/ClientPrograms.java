@@ -2,14 +2,22 @@ package io.skep.cli.engine;
 
 import java.io.File;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /** Finds and runs ssh and docker with a command's environment, which may differ from that of this process. */
 public final class ClientPrograms {
     private final Map<String, String> environment;
+    private final boolean ignoresInterrupts;
 
     public ClientPrograms(Map<String, String> environment) {
+        this(environment, false);
+    }
+
+    /** @param ignoresInterrupts whether the programs outlive Ctrl-C, which a terminal sends to them too */
+    ClientPrograms(Map<String, String> environment, boolean ignoresInterrupts) {
+        this.ignoresInterrupts = ignoresInterrupts;
         this.environment = environment;
     }
 
@@ -40,7 +48,10 @@ public final class ClientPrograms {
     }
 
     public ProcessBuilder process(List<String> command) {
-        ProcessBuilder process = new ProcessBuilder(command);
+        ProcessBuilder process = new ProcessBuilder(new ArrayList<>(command));
+        if (ignoresInterrupts && !isWindows()) {
+            process.command().addAll(0, List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh"));
+        }
         process.environment().clear();
         process.environment().putAll(environment);
         return process;

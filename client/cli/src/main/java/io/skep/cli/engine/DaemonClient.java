@@ -36,6 +36,7 @@ public final class DaemonClient {
 
     private CommandContext terminal = CommandContext.system();
     private boolean failsOver = true;
+    private boolean survivesInterrupts;
     private @Nullable FailoverDialer dialer;
 
     /** Creates a mixin whose options picocli sets. */
@@ -101,6 +102,21 @@ public final class DaemonClient {
         return dialer().avoid(address);
     }
 
+    /** Returns a client whose successive requests share a connection, as each costs a login over ssh. Close it. */
+    public ApiClient reusingApi() {
+        return new ApiClient(
+                this::connect,
+                new ApiClient.Limits(RESPONSE_BYTES_MAX, null, Duration.ofSeconds(20)),
+                new DaemonResponses());
+    }
+
+    /**
+     * Keeps connections over ssh open on Ctrl-C, for a command that handles it. Call it before the first connection.
+     */
+    public void surviveInterrupts() {
+        survivesInterrupts = true;
+    }
+
     /** Opens a raw connection to the API. */
     public EngineConnection connect() throws IOException {
         return dialer().dial();
@@ -127,7 +143,7 @@ public final class DaemonClient {
                     .select(host, context);
             dialer = new FailoverDialer(
                     failsOver ? config.withOtherManagers(selected) : List.of(selected),
-                    new ClientPrograms(terminal.environment()),
+                    new ClientPrograms(terminal.environment(), survivesInterrupts),
                     notices);
         }
         return dialer;

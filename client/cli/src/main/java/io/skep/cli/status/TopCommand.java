@@ -2,13 +2,13 @@ package io.skep.cli.status;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.LocalTerminal;
 import io.skep.cli.command.OutputFormat;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -64,8 +64,6 @@ public final class TopCommand implements Callable<Integer> {
             description = "Output format: text, or json for one sample that includes tasks (default: text)")
     private OutputFormat format = OutputFormat.TEXT;
 
-    private record ScreenSize(int rows, int columns) {}
-
     static final class OrderConverter implements ITypeConverter<UsageTables.Order> {
         @Override
         public UsageTables.Order convert(String text) {
@@ -112,7 +110,7 @@ public final class TopCommand implements Callable<Integer> {
         JsonView usage = first;
         String failure = "";
         while (true) {
-            ScreenSize size = screenSize();
+            LocalTerminal.Size size = LocalTerminal.size().orElse(new LocalTerminal.Size(24, 120));
             List<String> lines = failure.isEmpty()
                     ? new UsageTables(usage, order).lines(size.rows() - 1)
                     : List.of("retrying: " + failure);
@@ -128,25 +126,6 @@ public final class TopCommand implements Callable<Integer> {
             } catch (IOException e) {
                 failure = JsonFields.printable(e.getMessage());
             }
-        }
-    }
-
-    private static ScreenSize screenSize() throws InterruptedException {
-        ScreenSize standard = new ScreenSize(24, 120);
-        try {
-            Process stty = new ProcessBuilder("stty", "size")
-                    .redirectInput(ProcessBuilder.Redirect.INHERIT)
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            String size = new String(stty.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
-            if (stty.waitFor() != 0 || !size.matches("[1-9][0-9]{0,4} [1-9][0-9]{0,4}")) {
-                return standard;
-            }
-            String[] numbers = size.split(" ", 2);
-            return new ScreenSize(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]));
-        } catch (IOException _) {
-            // Windows has no stty.
-            return standard;
         }
     }
 }

@@ -6,11 +6,15 @@ import java.util.List;
 /**
  * Splits a command into words as {@code docker stack deploy} does: with a shell's quotes, but none of its operators.
  */
-final class CommandWords {
+public final class CommandWords {
     private CommandWords() {}
 
-    /** @throws IllegalArgumentException if a quote is not closed */
-    static List<String> split(String command) {
+    /**
+     * Returns the words.
+     *
+     * @throws IllegalArgumentException if a quote is not closed
+     */
+    public static List<String> split(String command) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();
         boolean inWord = false;

@@ -120,7 +120,9 @@ final class NetworkConverter {
                 .distinct()
                 .toList();
         boolean attached = !mode.isSet() || mode.text().equals("default");
-        if (scope.deployed().upgraded() && attached && !names.isEmpty()) {
+        // Commands such as skep exec find a container name in the label, also where there is no DNS.
+        boolean named = names.contains(service.get("container_name").text());
+        if (scope.deployed().upgraded() && (attached || named) && !names.isEmpty()) {
             labels.put(SkepLabel.ALIASES.key(), String.join(",", names));
         }
         return labels;

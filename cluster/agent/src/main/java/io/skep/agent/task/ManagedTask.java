@@ -479,7 +479,8 @@ final class ManagedTask {
                         Timestamp.newBuilder().setSeconds(now.getEpochSecond()).setNanos(now.getNano()))
                 .clearAppliedBy()
                 .clearAppliedAt();
-        if (controller != null && isAtLeast(TaskState.STARTING)) {
+        // The client of a one-off task attaches to the container before it starts.
+        if (controller != null && (isAtLeast(TaskState.STARTING) || task.hasOneOff())) {
             controller.populateStatus(next);
         }
         status = next.build();

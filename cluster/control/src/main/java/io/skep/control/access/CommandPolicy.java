@@ -112,6 +112,7 @@ public final class CommandPolicy {
                 StackUpdatePolicy.denial(
                         state, rights, command.getChangeStackUpdate().getStack());
             case UPDATE_IMAGE_WATCHES -> imageUpdates(command.getUpdateImageWatches());
+            case CHANGE_ONE_OFF_TASK -> run(command.getChangeOneOffTask().getServiceId());
             case ROTATE_DATA -> rotate(command.getRotateData());
             case UPDATE_FOLLOWED_STACKS -> {
                 String reason = FollowPolicy.denial(rights, command.getUpdateFollowedStacks());

@@ -8,6 +8,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ObjectLabels;
+import io.skep.control.oneoff.OneOffCommands;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.scheduler.NodeFit;
@@ -32,6 +33,7 @@ public final class CommandHandler {
     private final ClusterCommands cluster;
     private final NetworkCommands networks;
     private final SecretConfigCommands data;
+    private final OneOffCommands oneOffs;
     private final RotationCommands rotations;
     private final CertificateCommands certificates;
     private final AccessCommands access = new AccessCommands();
@@ -50,6 +52,7 @@ public final class CommandHandler {
         networks = new NetworkCommands(ids);
         cluster = new ClusterCommands(ids, networks);
         data = new SecretConfigCommands(ids);
+        oneOffs = new OneOffCommands(ids);
         rotations = new RotationCommands(ids);
         certificates = new CertificateCommands(ids);
         volumes = new VolumeCommands(ids);
@@ -119,6 +122,7 @@ public final class CommandHandler {
             case UPDATE_BACKUPS -> backups.update(transaction, now, command.getUpdateBackups());
             case MOVE_VOLUME -> moves.handle(transaction, now, command.getMoveVolume());
             case REPORT_VOLUME -> VolumeOperations.report(transaction, now, command.getReportVolume());
+            case CHANGE_ONE_OFF_TASK -> oneOffs.handle(transaction, now, command.getChangeOneOffTask());
             case ROTATE_DATA -> rotations.rotate(transaction, now, command.getRotateData());
             case UPDATE_BALANCE -> BalanceCommands.update(transaction, now, command.getUpdateBalance());
             case SET_OWNER_FILES -> OwnerFilesCommands.set(transaction, command.getSetOwnerFiles());

@@ -158,6 +158,7 @@ public final class FeatureGate {
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
             case CHANGE_SERVICE_STATE ->
                 new Feature("stopping, starting or restarting a service", FeatureLevel.OBSERVED_APPS);
+            case CHANGE_ONE_OFF_TASK -> new Feature("skep run", FeatureLevel.OBSERVED_APPS);
             case RUN_JOB -> new Feature("skep job run", FeatureLevel.VOLUMES);
             case ROTATE_DATA ->
                 RotationCommands.changesVersion(state, command.getRotateData()) ? of(command.getRotateData()) : null;

@@ -71,7 +71,7 @@ public final class DataRecorder implements Loop {
     @Override
     public void observe(Event<?> event, ClusterState state) {
         if (event.after() instanceof Task task) {
-            if (DataMount.mayHaveAny(task)) {
+            if (DataMount.mayHaveAny(task) && !task.hasOneOff()) {
                 observeTask(state, (Task) event.before(), task);
             }
         } else if (event.kind() == Kind.SERVICE) {

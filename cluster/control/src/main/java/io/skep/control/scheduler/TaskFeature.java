@@ -16,6 +16,7 @@ import java.util.List;
 public enum TaskFeature {
     SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29),
     SHIPPED_FILES("files from the project directory", SkepLabel.FILES.level(), TaskFeature.NO_DOCKER),
+    ONE_OFF("the commands of skep run", FeatureLevel.OBSERVED_APPS, TaskFeature.NO_DOCKER),
     PROXY("routes of the HTTPS proxy", FeatureLevel.APPLICATIONS, 17),
     PROXY_BESIDE_PORTS("proxy routes beside other published ports", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER),
     PROXY_PORTS("proxy routes to several ports", FeatureLevel.OBSERVED_APPS, 17),
@@ -40,6 +41,9 @@ public enum TaskFeature {
         List<TaskFeature> features = new ArrayList<>();
         if (spec.getResources().hasSwapBytes() || spec.getResources().hasMemorySwappiness()) {
             features.add(SWAP_LIMITS);
+        }
+        if (task.hasOneOff()) {
+            features.add(ONE_OFF);
         }
         if (HostOptionSupport.shipsFiles(spec)) {
             features.add(SHIPPED_FILES);

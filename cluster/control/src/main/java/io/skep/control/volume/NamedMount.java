@@ -33,7 +33,8 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     /** Returns the mounts of a task. */
     public static List<NamedMount> of(Task task) {
-        return of(task.getSpec(), task.getServiceId(), task.getServiceAnnotations(), task.getSlot());
+        String serviceId = task.hasOneOff() ? task.getOneOff().getServiceId() : task.getServiceId();
+        return of(task.getSpec(), serviceId, task.getServiceAnnotations(), task.getSlot());
     }
 
     /** Returns the mounts that a service's current spec gives a slot. */

@@ -243,7 +243,9 @@ public final class VolumePlacement {
     }
 
     private boolean isOfSameSlot(Task other) {
-        return other.getServiceId().equals(task.getServiceId()) && other.getSlot() == task.getSlot();
+        return !task.hasOneOff()
+                && other.getServiceId().equals(task.getServiceId())
+                && other.getSlot() == task.getSlot();
     }
 
     /** Returns the obstacle of a task whose volume's owner fails one of the scheduler's filters. */

@@ -203,6 +203,7 @@ public final class AssignmentSet {
                 && one.getHeld() == other.getHeld()
                 && one.hasHandover() == other.hasHandover()
                 && one.getHandover().equals(other.getHandover())
+                && one.hasOneOff() == other.hasOneOff()
                 && one.hasIsolation() == other.hasIsolation()
                 && one.getIsolation().equals(other.getIsolation())
                 && one.getId().equals(other.getId())

@@ -29,6 +29,9 @@ public final class DisplayFormat {
         if (service.isEmpty()) {
             return task.getId();
         }
+        if (task.hasOneOff()) {
+            return service + ".run";
+        }
         return task.getSlot() == 0 ? service + "." + task.getNodeId() : service + "." + task.getSlot();
     }
 

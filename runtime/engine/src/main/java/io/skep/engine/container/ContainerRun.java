@@ -246,7 +246,7 @@ final class ContainerRun {
         Exit exit = tasks.await(id, "");
         try {
             // A process that outlives the init process may hold the pipes open; it is killed with the task.
-            output.drained().get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            output.awaitDrained(DRAIN_TIMEOUT);
         } catch (TimeoutException e) {
             LOG.debug("container {}: a process still holds its output open", name);
         } catch (ExecutionException e) {

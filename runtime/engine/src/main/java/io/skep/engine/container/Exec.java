@@ -196,7 +196,7 @@ public final class Exec {
         try {
             Exit ended = tasks.await(container.id(), id);
             try {
-                output.drained().get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                output.awaitDrained(DRAIN_TIMEOUT);
             } catch (TimeoutException e) {
                 LOG.debug("exec {}: a child process still holds its output open", id);
             }
@@ -262,11 +262,22 @@ public final class Exec {
     }
 
     public void resize(int height, int width) throws InterruptedException {
-        // Clients resize as soon as their stream is open, which is before the process starts.
+        requireRunning();
+        tasks.resize(container.id(), id, width, height);
+    }
+
+    /** Sends a signal, given by its name or number; SIGKILL for an empty string. */
+    public void signal(String name) throws InterruptedException {
+        int number = SignalNames.number(name, SignalNames.KILL);
+        requireRunning();
+        kill(number);
+    }
+
+    private void requireRunning() throws InterruptedException {
+        // Clients act as soon as their stream is open, which is before the process starts.
         if (!launched.await(LAUNCH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) || !isRunning()) {
             throw EngineException.conflict("exec " + id + " is not running");
         }
-        tasks.resize(container.id(), id, width, height);
     }
 
     /** Sends SIGHUP to a running process, which ends it unless it is written to survive a hangup. */

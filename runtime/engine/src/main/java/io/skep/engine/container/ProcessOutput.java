@@ -12,7 +12,11 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +31,10 @@ import org.slf4j.LoggerFactory;
 public final class ProcessOutput {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessOutput.class);
     private static final Duration FAILURE_PAUSE = Duration.ofMinutes(1);
+    private static final long DRAIN_STEP_MILLIS = 100;
+
+    /** More than the pipes and the shim hold between a process and the engine. */
+    private static final long BUFFERED_BYTES_MAX = 4 << 20;
 
     /** Receives output as it arrives. */
     public interface Listener {
@@ -42,6 +50,8 @@ public final class ProcessOutput {
     private final InstantSource clock;
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicInteger open;
+    private final AtomicInteger deliveries = new AtomicInteger();
+    private final AtomicLong deliveredBytes = new AtomicLong();
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private volatile Instant lastFailure = Instant.EPOCH;
 
@@ -60,9 +70,25 @@ public final class ProcessOutput {
         this.open = new AtomicInteger(streams);
     }
 
-    /** Completes when all streams have reached EOF and their output is delivered. */
-    CompletableFuture<Void> drained() {
-        return drained;
+    /**
+     * Waits after the exit until all streams have reached EOF and their output is delivered.
+     *
+     * @param timeout for other processes that hold the pipes open. It stands still while a slow client receives what
+     *     the exited process may have left in them.
+     */
+    void awaitDrained(Duration timeout) throws InterruptedException, ExecutionException, TimeoutException {
+        long ownBytesMax = deliveredBytes.get() + BUFFERED_BYTES_MAX;
+        for (long leftMillis = timeout.toMillis(); leftMillis > 0; ) {
+            try {
+                drained.get(DRAIN_STEP_MILLIS, TimeUnit.MILLISECONDS);
+                return;
+            } catch (TimeoutException _) {
+                if (deliveries.get() == 0 || deliveredBytes.get() > ownBytesMax) {
+                    leftMillis -= DRAIN_STEP_MILLIS;
+                }
+            }
+        }
+        throw new TimeoutException();
     }
 
     /** Forwards new output to a listener until the returned handle is closed or the output ends. */
@@ -83,13 +109,17 @@ public final class ProcessOutput {
                     store(log, splitter.split(bytes, length));
                 }
                 for (Listener listener : List.copyOf(listeners)) {
+                    deliveries.incrementAndGet();
                     try {
                         listener.bytes(stream, bytes, length);
                     } catch (IOException e) {
                         LOG.debug("container {}: attached client disconnected: {}", name, e.getMessage());
                         listeners.remove(listener);
+                    } finally {
+                        deliveries.decrementAndGet();
                     }
                 }
+                deliveredBytes.addAndGet(length);
             }
 
             @Override

@@ -208,7 +208,12 @@ final class RunLauncher {
                 List.of(),
                 cdiGroups(record),
                 "");
-        return OciSpecification.process(config.build(), record.getHostConfig(), environment, requested.getPrivileged());
+        // A resize after the start is too late for a program that reads the size at once.
+        HostConfig host = record.getHostConfig().toBuilder()
+                .clearConsoleSize()
+                .addAllConsoleSize(requested.getConsoleSizeList())
+                .build();
+        return OciSpecification.process(config.build(), host, environment, requested.getPrivileged());
     }
 
     /** An exec process needs the groups of CDI devices to open them. As in Docker, it does not get their variables. */

@@ -174,6 +174,9 @@ final class RoutePermissions {
                 "POST /containers/{id}/attach",
                 "GET /containers/{id}/attach/ws",
                 "POST /containers/{id}/exec",
+                "POST /containers/{id}/forward",
+                "POST /skep/services/{id}/run",
+                "POST /exec/{id}/kill",
                 "POST /exec/{id}/start",
                 "POST /exec/{id}/resize",
                 "GET /exec/{id}/json");

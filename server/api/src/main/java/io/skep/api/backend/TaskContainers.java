@@ -2,9 +2,11 @@ package io.skep.api.backend;
 
 import io.skep.api.http.ApiException;
 import io.skep.control.explain.Explainer;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,13 @@ public final class TaskContainers {
             return null;
         }
         Node node = state.nodes().get(task.getNodeId());
+        if (node != null
+                && idOf(task).isEmpty()
+                && NodeCapabilities.isSkep(node)
+                && task.getStatus().getState() == TaskState.STARTING) {
+            // Until its health check passes, a running container is known only by its name.
+            return new TaskContainer(task, node, ObjectLookup.taskName(state, task));
+        }
         if (node == null || idOf(task).isEmpty()) {
             throw new ApiException(
                     404, "task " + name + " has no container yet; run \"skep why " + name + "\" for the reason");

@@ -21,12 +21,12 @@ final class DetachKeys {
     /**
      * Parses a key sequence.
      *
-     * @param text such as {@code ctrl-a,x}; empty for the default
+     * @param text such as {@code ctrl-a,x}; empty for the default, or {@code none}
      * @throws ApiException 400 if the sequence is invalid
      */
     DetachKeys(String text) {
         List<Byte> codes = new ArrayList<>();
-        for (String key : (text.isEmpty() ? NORMAL : text).split(",", -1)) {
+        for (String key : text.equals("none") ? new String[0] : (text.isEmpty() ? NORMAL : text).split(",", -1)) {
             codes.add(code(key, text));
         }
         keys = new byte[codes.size()];
@@ -60,6 +60,9 @@ final class DetachKeys {
 
     /** Returns the input bytes to forward to the process. */
     byte[] filter(byte[] typed) {
+        if (keys.length == 0) {
+            return typed;
+        }
         byte[] passed = new byte[matched + typed.length];
         int length = 0;
         for (byte each : typed) {

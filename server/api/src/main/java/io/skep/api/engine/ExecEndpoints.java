@@ -28,6 +28,7 @@ public final class ExecEndpoints {
         router.add("POST", "/containers/{id}/exec", this::create);
         router.addHijacking("POST", "/exec/{id}/start", this::start);
         router.add("POST", "/exec/{id}/resize", this::resize);
+        router.add("POST", "/exec/{id}/kill", this::kill);
         router.add("GET", "/exec/{id}/json", this::inspect);
     }
 
@@ -104,6 +105,12 @@ public final class ExecEndpoints {
         Exec exec = engineProvider.execs().require(call.path("id"));
         exec.resize(ContainerEndpoints.terminalSize(call, "h"), ContainerEndpoints.terminalSize(call, "w"));
         return Reply.empty(200);
+    }
+
+    /** A Skep extension: Docker cannot signal an exec process. */
+    private Reply kill(Call call) throws InterruptedException {
+        engineProvider.execs().require(call.path("id")).signal(call.query("signal"));
+        return Reply.empty(204);
     }
 
     private Reply inspect(Call call) {

@@ -82,6 +82,10 @@ public final class TaskEndpoints {
     }
 
     private static String runtime(Task task) {
+        if (task.hasOneOff()) {
+            // Clients expect each container task to have a service.
+            return "one-off";
+        }
         return switch (task.getSpec().getRuntimeCase()) {
             case CONTAINER, RUNTIME_NOT_SET -> "container";
             case ATTACHMENT -> "attachment";

@@ -1,0 +1,77 @@
+package io.skep.cli.container;
+
+import io.skep.cli.command.LocalTerminal;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that {@code skep exec} and {@code skep run} share. */
+final class ProcessOptions {
+    @Option(
+            names = {"-e", "--env"},
+            paramLabel = "NAME[=VALUE]",
+            description = "Environment variable; without a value, the one that it has here")
+    private List<String> variables = new ArrayList<>();
+
+    @Option(
+            names = {"-u", "--user"},
+            paramLabel = "USER[:GROUP]",
+            description = "User to run the command as")
+    private String user = "";
+
+    @Option(
+            names = {"-w", "--workdir"},
+            paramLabel = "DIR",
+            description = "Working directory in the container")
+    private String directory = "";
+
+    @Option(
+            names = {"-T", "--no-tty", "--no-TTY"},
+            description = "Allocate no terminal")
+    private boolean noTerminal;
+
+    @Option(
+            names = {"-t", "--tty"},
+            description = "Allocate a terminal, unless input or output is redirected (default)")
+    private @Nullable Boolean terminal;
+
+    @Option(
+            names = {"-i", "--interactive"},
+            description = "Pass standard input on (default); --interactive=false does not")
+    private @Nullable Boolean interactive;
+
+    boolean passesInput() {
+        return !Boolean.FALSE.equals(interactive);
+    }
+
+    /** Returns the terminal to pass on, or null. */
+    @Nullable
+    LocalTerminal terminal() {
+        return noTerminal || Boolean.FALSE.equals(terminal) || !passesInput() ? null : LocalTerminal.find();
+    }
+
+    /** Returns the body of a request that creates the process. */
+    Map<String, Object> request(List<String> command, boolean withTerminal, Map<String, String> environment) {
+        Map<String, Object> request = new LinkedHashMap<>();
+        request.put("Cmd", command.indexOf("--") == 0 ? command.subList(1, command.size()) : command);
+        request.put(
+                "Env",
+                variables.stream()
+                        .filter(each -> each.contains("=") || environment.containsKey(each))
+                        .map(each -> each.contains("=") ? each : each + "=" + environment.get(each))
+                        .toList());
+        request.put("User", user);
+        request.put("WorkingDir", directory);
+        request.put("Tty", withTerminal);
+        request.put("AttachStdin", passesInput());
+        request.put("AttachStdout", true);
+        request.put("AttachStderr", true);
+        if (withTerminal) {
+            LocalTerminal.size().ifPresent(size -> request.put("ConsoleSize", List.of(size.rows(), size.columns())));
+        }
+        return request;
+    }
+}

@@ -1,0 +1,191 @@
+package io.skep.control.oneoff;
+
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.NetworkModes;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.VolumePlacement;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Annotations;
+import io.skep.wire.ChangeOneOffTask;
+import io.skep.wire.CommandResult;
+import io.skep.wire.Driver;
+import io.skep.wire.Mount;
+import io.skep.wire.Node;
+import io.skep.wire.OneOff;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates, starts, renews and removes one-off tasks.
+ *
+ * <p>Such a task has a service's annotations and one of its slots, which give it the same volumes and access rules. It
+ * lacks the service's ID, so orchestrators, load balancers and verdicts do not count it. It is prepared first and
+ * started later, so that its client can attach in between.
+ */
+public final class OneOffCommands {
+    private static final int PER_SERVICE_MAX = 32;
+
+    private final IdSource ids;
+
+    public OneOffCommands(IdSource ids) {
+        this.ids = ids;
+    }
+
+    public CommandResult handle(Transaction transaction, Instant now, ChangeOneOffTask request) {
+        ClusterState state = transaction.state();
+        switch (request.getChangeCase()) {
+            case CREATE -> {
+                Service service = Lookups.require(state, Kind.SERVICE, request.getServiceId());
+                return CommandResults.ofId(transaction
+                        .put(Kind.TASK, create(state, now, service, request.getCreate()))
+                        .getId());
+            }
+            case START ->
+                TaskStates.raiseDesiredState(
+                        transaction, require(state, request, request.getStart()), TaskState.RUNNING);
+            case RENEW -> {
+                Task.Builder task = require(state, request, request.getRenew()).toBuilder();
+                task.getOneOffBuilder().setRenewals(task.getOneOff().getRenewals() + 1);
+                transaction.put(Kind.TASK, task.build());
+            }
+            case REMOVE ->
+                TaskStates.raiseDesiredState(
+                        transaction, require(state, request, request.getRemove()), TaskState.REMOVE);
+            case CHANGE_NOT_SET ->
+                throw new CommandException(Code.INVALID_ARGUMENT, "no change of a one-off task given");
+        }
+        return CommandResults.empty();
+    }
+
+    private static Task require(ClusterState state, ChangeOneOffTask request, String id) {
+        Task task = state.tasks().get(id);
+        if (task == null
+                || !task.hasOneOff()
+                || !task.getOneOff().getServiceId().equals(request.getServiceId())) {
+            throw new CommandException(Code.NOT_FOUND, "one-off task " + id + " not found");
+        }
+        return task;
+    }
+
+    private Task create(ClusterState state, Instant now, Service service, ChangeOneOffTask.Create request) {
+        admit(state, service);
+        Task replica = replica(state, service, request.getReplicaId());
+        String id = ids.nextId();
+        Task.Builder task = Task.newBuilder()
+                .setId(id)
+                .setOneOff(OneOff.newBuilder()
+                        .setServiceId(service.getId())
+                        .addAllConsoleSize(request.getConsoleSizeList()))
+                .setAnnotations(Annotations.newBuilder().setName(DisplayFormat.serviceName(service) + ".run." + id))
+                .setServiceAnnotations(service.getSpec().getAnnotations())
+                .setSpec(OneOffSpec.of(service.getSpec(), request))
+                .setSlot(replica != null ? replica.getSlot() : service.getSpec().hasReplicated() ? 1 : 0)
+                // The output may be a dump of any size, or a password.
+                .setLogDriver(Driver.newBuilder().setName("none"))
+                .setDesiredState(TaskState.READY)
+                .setStatus(TaskStatus.newBuilder()
+                        .setState(TaskState.NEW)
+                        .setTimestamp(ProtoTimes.timestamp(now))
+                        .setMessage("created"));
+        String nodeId = nodeId(state, task.build(), replica);
+        Node node = state.nodes().get(nodeId);
+        if (node != null && !NodeCapabilities.isSkep(node)) {
+            throw refusal(
+                    service,
+                    "its data is on node " + DisplayFormat.name(node)
+                            + ", which runs Docker Engine and cannot attach a client to a task; use docker run there, or install Skep on it");
+        }
+        if (NetworkModes.isCompanion(task.getSpec())) {
+            task.setNodeId(providerNodeId(state, service, nodeId));
+        } else if (node != null) {
+            task.getSpecBuilder().getPlacementBuilder().addConstraints("node.id==" + nodeId);
+        }
+        return task.build();
+    }
+
+    private static void admit(ClusterState state, Service service) {
+        if (!service.getSpec().getTask().hasContainer()) {
+            throw refusal(service, "it has no containers");
+        }
+        if (StackUpdates.activeSafe(state, service) != null) {
+            throw refusal(service, "a safe update of its stack is in progress; wait for it");
+        }
+        long count = state.tasks().values().stream()
+                .filter(task -> task.getOneOff().getServiceId().equals(service.getId()) && TaskStates.isDesired(task))
+                .count();
+        if (count >= PER_SERVICE_MAX) {
+            throw refusal(
+                    service,
+                    "it has reached the limit of " + PER_SERVICE_MAX + " commands at a time; wait for one to end");
+        }
+    }
+
+    /** Returns the named task, or else the latest one of the lowest slot that has had a container. */
+    private static @Nullable Task replica(ClusterState state, Service service, String id) {
+        Task replica = state.tasksOfService(service.getId()).stream()
+                .filter(task -> id.isEmpty()
+                        ? task.getStatus().hasContainer()
+                        : task.getId().equals(id))
+                .min(Comparator.comparingLong(Task::getSlot)
+                        .thenComparing(task -> !TaskStates.isServing(task))
+                        .thenComparing(TaskStates::createdAt, Comparator.reverseOrder())
+                        .thenComparing(Task::getId))
+                .orElse(null);
+        if (replica == null && !id.isEmpty()) {
+            throw new CommandException(Code.NOT_FOUND, "task " + id + " not found");
+        }
+        return replica;
+    }
+
+    /**
+     * Returns the node with the replica's data, or an empty string. On another, the command would find empty volumes.
+     */
+    private static String nodeId(ClusterState state, Task task, @Nullable Task replica) {
+        VolumePlacement volumes = VolumePlacement.of(state, task);
+        long mounts = task.getSpec().getContainer().getMountsList().stream()
+                .filter(mount -> mount.getType() != Mount.Type.TMPFS)
+                .count();
+        return replica != null
+                        && volumes.ownerId().isEmpty()
+                        && mounts > volumes.volumes().size()
+                ? replica.getNodeId()
+                : volumes.ownerId();
+    }
+
+    private static String providerNodeId(ClusterState state, Service service, String dataNodeId) {
+        TaskSpec spec = service.getSpec().getTask();
+        return Stream.ofNullable(NetworkModes.provider(state, spec))
+                .flatMap(provider -> state.tasksOfService(provider.getId()).stream())
+                .filter(NetworkModes::isLive)
+                .map(Task::getNodeId)
+                .filter(nodeId -> dataNodeId.isEmpty() || dataNodeId.equals(nodeId))
+                .min(Comparator.naturalOrder())
+                .orElseThrow(() -> refusal(
+                        service,
+                        "it joins the network namespace of " + NetworkModes.providerName(spec)
+                                + ", which has no task to join; start that service first"));
+    }
+
+    private static CommandException refusal(Service service, String reason) {
+        return new CommandException(
+                Code.FAILED_PRECONDITION,
+                "cannot run a command for service " + DisplayFormat.serviceName(service) + ": " + reason);
+    }
+}

@@ -1,0 +1,78 @@
+package io.skep.control.oneoff;
+
+import io.skep.control.model.Loop;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.Event;
+import io.skep.store.Transaction;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes the one-off tasks whose client has not renewed them for {@link #LEASE}, and stops those that must not go on.
+ * A new leader starts all leases anew.
+ */
+public final class OneOffSupervisor implements Loop {
+    public static final Duration LEASE = Duration.ofMinutes(1);
+
+    private final Set<String> renewed = new TreeSet<>();
+    private final Map<String, Instant> deadlines = new TreeMap<>();
+
+    public OneOffSupervisor(ClusterState state) {
+        state.tasks().values().stream().filter(Task::hasOneOff).forEach(task -> renewed.add(task.getId()));
+    }
+
+    /** Returns why a one-off task must stop, or null. */
+    public static @Nullable String stopReason(ClusterState state, Task task) {
+        Service service = state.services().get(task.getOneOff().getServiceId());
+        if (service == null) {
+            return "its service was removed";
+        }
+        if (StackUpdates.activeSafe(state, service) != null) {
+            return "a safe update of its stack has begun";
+        }
+        return TaskStates.isEvicted(state, task) ? "its node is down or drained" : null;
+    }
+
+    @Override
+    public void observe(Event<?> event, ClusterState state) {
+        if (event.after() instanceof Task task
+                && task.hasOneOff()
+                && !(event.before() instanceof Task before && before.getOneOff().equals(task.getOneOff()))) {
+            renewed.add(task.getId());
+        }
+    }
+
+    @Override
+    public void act(Transaction transaction, Instant now) {
+        renewed.forEach(id -> deadlines.put(id, now.plus(LEASE)));
+        renewed.clear();
+        for (var leases = deadlines.entrySet().iterator(); leases.hasNext() && !transaction.isFull(); ) {
+            Map.Entry<String, Instant> lease = leases.next();
+            Task task = transaction.state().tasks().get(lease.getKey());
+            if (task == null) {
+                leases.remove();
+            } else if (!now.isBefore(lease.getValue())) {
+                TaskStates.raiseDesiredState(transaction, task, TaskState.REMOVE);
+                leases.remove();
+            } else if (stopReason(transaction.state(), task) != null) {
+                TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
+            }
+        }
+    }
+
+    @Override
+    public @Nullable Instant nextWake() {
+        return deadlines.isEmpty() ? null : Collections.min(deadlines.values());
+    }
+}

@@ -1,0 +1,139 @@
+package io.skep.api.swarm;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.ObjectLookup;
+import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
+import io.skep.api.http.DuplexStream;
+import io.skep.api.http.JsonIn;
+import io.skep.api.http.Reply;
+import io.skep.api.http.Router;
+import io.skep.api.json.RecordJson;
+import io.skep.control.model.CommandException;
+import io.skep.engine.record.ExecConfig;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.wire.ChangeOneOffTask;
+import io.skep.wire.CommandResult;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a one-off task for as long as the request's connection lasts. A Skep extension.
+ *
+ * <p>The manager sends each {@link OneOffProgress} as a line. The client sends {@code s} to start the container once it
+ * has attached to it, and any other byte to renew the task's lease, which covers the loss of either side.
+ */
+public final class OneOffEndpoint {
+    private static final Logger LOG = LoggerFactory.getLogger(OneOffEndpoint.class);
+    private static final long POLL_MILLIS = 50;
+    private static final long RENEWAL_NANOS_MIN = TimeUnit.SECONDS.toNanos(5);
+
+    private final ClusterProvider clusterProvider;
+
+    public OneOffEndpoint(ClusterProvider clusterProvider) {
+        this.clusterProvider = clusterProvider;
+    }
+
+    public void addTo(Router router) {
+        router.addHijacking("POST", "/skep/services/{id}/run", this::run);
+    }
+
+    private Reply run(Call call) {
+        String serviceId = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"))
+                .getId();
+        String taskId = execute(change(serviceId).setCreate(request(call))).getId();
+        return new Reply.Hijacked(stream -> {
+            CountDownLatch gone = new CountDownLatch(1);
+            try {
+                stream.begin("application/x-ndjson");
+                Thread.ofVirtual().name("one-off-input").start(() -> obey(stream, serviceId, taskId, gone));
+                report(stream, taskId, gone);
+            } finally {
+                attempt(change(serviceId).setRemove(taskId));
+            }
+        });
+    }
+
+    private static ChangeOneOffTask.Create request(Call call) {
+        JsonIn body = call.json();
+        ExecConfig process = RecordJson.read(call, ExecConfig.getDefaultInstance());
+        if (process.getPrivileged()) {
+            throw new ApiException(
+                    400, "Privileged is not supported: a one-off task has the privileges of its service");
+        }
+        return ChangeOneOffTask.Create.newBuilder()
+                .setReplicaId(body.text("TaskID"))
+                .addAllEntrypoint(body.texts("Entrypoint"))
+                .addAllCommand(process.getCmdList())
+                .addAllEnv(process.getEnvList())
+                .setUser(process.getUser())
+                .setWorkingDir(process.getWorkingDir())
+                .setTty(process.getTty())
+                .setOpenStdin(process.getAttachStdin())
+                .addAllConsoleSize(process.getConsoleSizeCount() == 2 ? process.getConsoleSizeList() : List.of())
+                .build();
+    }
+
+    private void obey(DuplexStream stream, String serviceId, String taskId, CountDownLatch gone) {
+        long renewedNanos = System.nanoTime();
+        boolean started = false;
+        try {
+            for (byte[] input = stream.read(); input != null; input = stream.read()) {
+                if (!started && new String(input, StandardCharsets.US_ASCII).contains("s")) {
+                    started = true;
+                    execute(change(serviceId).setStart(taskId));
+                } else if (System.nanoTime() - renewedNanos >= RENEWAL_NANOS_MIN) {
+                    renewedNanos = System.nanoTime();
+                    attempt(change(serviceId).setRenew(taskId));
+                }
+            }
+        } catch (IOException | InterruptedException | CommandException | ApiException e) {
+            LOG.debug("api: session of a one-off task ended: task.id={}: {}", taskId, e.getMessage());
+        } finally {
+            gone.countDown();
+        }
+    }
+
+    /** Goes on after the exit, because the container must stay until the client has read its output. */
+    private void report(DuplexStream stream, String taskId, CountDownLatch gone)
+            throws IOException, InterruptedException {
+        OneOffProgress progress = new OneOffProgress(taskId);
+        byte[] sent = {};
+        ClusterState state = clusterProvider.cluster().read();
+        while (true) {
+            byte[] line = progress.describe(state, System.nanoTime());
+            if (!Arrays.equals(line, sent)) {
+                stream.write(line);
+                sent = line;
+            }
+            if (progress.hasFailed() || gone.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                return;
+            }
+            state = clusterProvider.cluster().localState();
+        }
+    }
+
+    private static ChangeOneOffTask.Builder change(String serviceId) {
+        return ChangeOneOffTask.newBuilder().setServiceId(serviceId);
+    }
+
+    private CommandResult execute(ChangeOneOffTask.Builder change) {
+        return clusterProvider.execute(command -> command.setChangeOneOffTask(change));
+    }
+
+    /** The next renewal, or the end of the lease, makes up for a failure. */
+    private void attempt(ChangeOneOffTask.Builder change) {
+        try {
+            execute(change);
+        } catch (CommandException | ApiException e) {
+            LOG.debug("api: failed to change a one-off task: {}", e.getMessage());
+        }
+    }
+}

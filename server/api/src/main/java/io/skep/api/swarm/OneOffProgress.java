@@ -1,0 +1,93 @@
+package io.skep.api.swarm;
+
+import io.skep.api.http.JsonOut;
+import io.skep.control.model.TaskStates;
+import io.skep.control.oneoff.OneOffSupervisor;
+import io.skep.store.ClusterState;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Describes a one-off task to its client, and decides when it has waited long enough. Not thread-safe. */
+final class OneOffProgress {
+    /** For an obstacle that needs a user's action. A crashing service releases its volumes within this time. */
+    private static final Duration BLOCKED_MAX = Duration.ofSeconds(5);
+
+    private static final Duration WAITING_MAX = Duration.ofMinutes(2);
+    private static final Pattern OTHER_WRITER = Pattern.compile("(?:waits: )?(.* (?:writes|is writing) to it)");
+    private static final Pattern PLAIN_EXIT = Pattern.compile("(task: non-zero exit \\(\\d+\\))?");
+
+    private final String taskId;
+    private String obstacle = "";
+    private long obstacleSinceNanos;
+    private String error = "";
+
+    OneOffProgress(String taskId) {
+        this.taskId = taskId;
+    }
+
+    boolean hasFailed() {
+        return !error.isEmpty();
+    }
+
+    /** Returns a line of JSON. */
+    byte[] describe(ClusterState state, long nowNanos) {
+        Task task = state.tasks().get(taskId);
+        TaskStatus status = task == null ? TaskStatus.getDefaultInstance() : task.getStatus();
+        if (!status.getErr().equals(obstacle)) {
+            obstacle = status.getErr();
+            obstacleSinceNanos = nowNanos;
+        }
+        Duration waited = Duration.ofNanos(nowNanos - obstacleSinceNanos);
+        error = error(state, task, waited);
+        byte[] json = JsonOut.object(out -> {
+            out.text("TaskID", taskId);
+            out.text("State", status.getState().name().toLowerCase(Locale.ROOT));
+            out.textOrOmit("ContainerID", status.getContainer().getContainerId());
+            out.textOrOmit("Error", error);
+            if (task != null && TaskStates.terminatedOnItsOwn(task)) {
+                out.number("ExitCode", status.getContainer().getExitCode());
+            } else if (error.isEmpty() && waited.compareTo(BLOCKED_MAX) > 0) {
+                out.textOrOmit("Waiting", obstacle);
+            }
+        });
+        return (new String(json, StandardCharsets.UTF_8).strip() + "\n").getBytes(StandardCharsets.UTF_8);
+    }
+
+    private String error(ClusterState state, @Nullable Task task, Duration waited) {
+        if (task == null || task.getDesiredState() == TaskState.REMOVE) {
+            return "the command was stopped, because its client was silent for " + OneOffSupervisor.LEASE.toSeconds()
+                    + " s or lost its access";
+        }
+        if (TaskStates.terminatedOnItsOwn(task)) {
+            return PLAIN_EXIT.matcher(obstacle).matches() ? "" : obstacle;
+        }
+        if (!TaskStates.isDesired(task)) {
+            return "the command was stopped, because "
+                    + Objects.requireNonNullElse(
+                            OneOffSupervisor.stopReason(state, task),
+                            "one of its volumes or its network namespace was taken out of use");
+        }
+        if (TaskStates.isTerminal(task)) {
+            return "the command was stopped by its node: " + task.getStatus().getMessage();
+        }
+        Matcher writer = OTHER_WRITER.matcher(obstacle);
+        boolean occupied = writer.lookingAt();
+        if (obstacle.isEmpty()
+                || waited.compareTo(obstacle.startsWith("wait") && !occupied ? WAITING_MAX : BLOCKED_MAX) < 0) {
+            return "";
+        }
+        return "the command cannot start: "
+                + (occupied
+                        ? writer.group(1) + "; use skep exec, or stop the writer first, as in: skep stop "
+                                + task.getServiceAnnotations().getName()
+                        : obstacle);
+    }
+}

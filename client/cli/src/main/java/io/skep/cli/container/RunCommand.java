@@ -7,6 +7,7 @@ import io.skep.cli.engine.JsonFields;
 import io.skep.cli.service.ProjectOptions;
 import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
+import io.skep.cli.service.StoppedDependencies;
 import io.skep.common.JsonView;
 import io.skep.compose.file.CommandWords;
 import io.skep.http.ApiClient;
@@ -114,7 +115,7 @@ public final class RunCommand implements Callable<Integer> {
                     "TaskID",
                     Objects.requireNonNullElse(target.task(), JsonView.EMPTY).text("ID"));
             if (!noDependencies) {
-                // DEPS
+                StoppedDependencies.start(context.withOutputOnError(), api, resolver, target);
             }
             try (OneOffConnection task = new OneOffConnection(
                     UpgradedConnection.open(api, ApiRequest.post("/skep/services/" + target.name() + "/run", request)),

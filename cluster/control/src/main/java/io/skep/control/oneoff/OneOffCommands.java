@@ -110,7 +110,7 @@ public final class OneOffCommands {
             throw refusal(
                     service,
                     "its data is on node " + DisplayFormat.name(node)
-                            + ", which runs Docker Engine and cannot attach a client to a task; use docker run there, or install Skep on it");
+                            + ", which runs Docker Engine and cannot attach a client to a task; use the docker CLI there, or install Skep on it");
         }
         if (NetworkModes.isCompanion(task.getSpec())) {
             task.setNodeId(providerNodeId(state, service, nodeId));

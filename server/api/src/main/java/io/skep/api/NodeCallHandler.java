@@ -188,7 +188,8 @@ public final class NodeCallHandler {
             write(UnsafeByteOperations.unsafeWrap(piece));
         }
 
-        private void write(ByteString bytes) throws IOException, InterruptedException {
+        /** Synchronized, so that no frame of stderr gets between the chunks of one of stdout. */
+        private synchronized void write(ByteString bytes) throws IOException, InterruptedException {
             for (int from = 0; from < bytes.size(); from += NodeCallStream.CHUNK_BYTES_MAX) {
                 ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + NodeCallStream.CHUNK_BYTES_MAX));
                 write(NodeAnswer.newBuilder().setData(piece).build());

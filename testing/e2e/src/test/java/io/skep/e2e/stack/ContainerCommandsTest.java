@@ -97,6 +97,12 @@ class ContainerCommandsTest {
     }
 
     @Test
+    void keepsConcurrentStreamsApart() {
+        sh("skep exec web sh -c 'cat >/both; cat /both >&2 & cat /both; wait' <random >out 2>err; cmp random out; cmp random err")
+                .expect();
+    }
+
+    @Test
     void reportsWhatEndsACommandEarly() {
         assertThat(sh("skep exec web yes | head -1").status()).isEqualTo(141);
         assertThat(sh("skep exec web echo dump >/dev/full").expectFailure()).contains("No space left");

@@ -103,8 +103,8 @@ final class ReplicaBenchmark {
         cluster.docker(1, command + " ledger:1 /busybox sleep 9999").expect();
         List<Long> before =
                 ReplicaCluster.GUESTS.stream().map(this::availableKibibytes).toList();
-        cluster.skep(1, "volume replicate " + String.join(" ", names)).expect();
-        Pair pair = cluster.awaitSync(names.getFirst());
+        cluster.skep(1, "volume replicate --detach " + String.join(" ", names)).expect();
+        Pair pair = names.stream().map(cluster::awaitSync).toList().getFirst();
         for (int guest : List.of(pair.primary(), pair.standby())) {
             System.out.printf(
                     "memory per volume with %d volumes, on the %s: %.1f MiB%n",

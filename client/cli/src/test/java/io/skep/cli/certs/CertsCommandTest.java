@@ -172,7 +172,7 @@ class CertsCommandTest {
         assertFails(certs("fleet", "/nowhere"), "/nowhere does not exist");
         assertFails(certs("renew", "nobody"), "see: skep certs show");
         assertFails(certs("renew", "--within", "-1"), "invalid --within -1: expected 0 or more");
-        assertFails(certs("rewen"), "see: skep certs --help");
+        assertFails(certs("rewen"), "did you mean \"skep certs renew\"?");
     }
 
     @Test

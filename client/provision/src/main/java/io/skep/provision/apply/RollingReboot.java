@@ -73,7 +73,8 @@ public final class RollingReboot {
         if (names.isEmpty()) {
             selection.warnings().forEach(warning -> progress.note("warning: " + warning));
         }
-        if (journal.pending().size() < journal.hosts().size()) {
+        if ((interrupted == null || !journal.pending().isEmpty())
+                && journal.pending().size() < journal.hosts().size()) {
             progress.note("Continuing an unfinished run; hosts left: "
                     + journal.pending().size() + " of " + journal.hosts().size() + ".");
         }
@@ -104,8 +105,8 @@ public final class RollingReboot {
             observed = hosts.observeAgain();
         }
         if (observed.cluster() == null && !locked(observed).isEmpty()) {
-            throw new IOException("the cluster has no leader; unlock " + String.join(", ", locked(observed))
-                    + " as \"Autolock\" in the manual describes, and run the command again");
+            throw new IOException("the cluster has no leader; run skep swarm unlock on "
+                    + String.join(", ", locked(observed)) + ", and then this command again");
         }
         nodeIds.clear();
         observed.hosts().forEach((host, facts) -> nodeIds.put(host, facts.nodeId()));

@@ -180,6 +180,7 @@ final class ClusterApplyTest {
         assertThat(as("fritz", 0, lab.network().cli() + " node ls")).contains(name(5));
         assertThat(as("fritz", 1, lab.network().cli() + " -H " + api(1) + " ps"))
                 .contains("access denied");
+        laptop.run(0, "skep user add ben --role viewer");
     }
 
     @Test

@@ -330,6 +330,17 @@ public final class CertificateDirectory {
         return host.replaceAll("[^A-Za-z0-9.-]", "-");
     }
 
+    /** Writes the scripts and the context of a client whose certificates and key were copied here. */
+    public void completeClient(String name, String host, int port) throws CredentialException, IOException {
+        Path client = directory.resolve(CLIENTS).resolve(name);
+        ClientBundle.write(
+                client,
+                targets(List.of(host), port),
+                TlsMaterial.read(client.resolve(ClientBundle.CA)),
+                TlsMaterial.read(client.resolve(ClientBundle.CERTIFICATE)),
+                TlsMaterial.read(client.resolve(ClientBundle.KEY)));
+    }
+
     /** Lists all certificates: the CA first, then hosts, then clients, each sorted by name. */
     public List<Entry> list() throws CredentialException, IOException {
         List<Entry> entries = new ArrayList<>();

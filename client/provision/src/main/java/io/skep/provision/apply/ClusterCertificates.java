@@ -151,6 +151,15 @@ public final class ClusterCertificates {
         return directory.resolve("clients").resolve(OWNER);
     }
 
+    /** Generates the owner's {@code env.sh} and the like, so that no script needs to come from a host. */
+    void completeClient(String address) throws IOException {
+        try {
+            CertificateDirectory.open(directory, passphrases).completeClient(OWNER, address, OPTIONS.port());
+        } catch (CredentialException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
     /** Creates or renews the CA, the client certificate and the server certificates, as needed. */
     void issue(List<HostPlan> hosts) throws IOException {
         Instant now = clock.instant();

@@ -223,6 +223,9 @@ public final class Provisioner {
     /** Writes and tests the docker contexts, and changes no daemon. Returns one that reaches a manager. */
     public Optional<String> connect() throws IOException {
         ClusterPlan plan = planHosts(hosts.observe(), List.of());
+        if (!plan.hosts().isEmpty()) {
+            local.certificates().completeClient(plan.hosts().getFirst().address());
+        }
         Optional<String> context = contexts.apply(plan, plan.hosts());
         contexts.requireNoDenial();
         return context;

@@ -84,6 +84,13 @@ class CommandTreeTest {
             "start",
             "stop",
             "restart",
+            "user add",
+            "user import",
+            "user rm",
+            "cluster connect",
+            "cluster reboot",
+            "proxy route add",
+            "proxy route rm",
             "notify add",
             "notify rm",
             "notify test",
@@ -99,6 +106,7 @@ class CommandTreeTest {
             "stack rm",
             "stack rollback",
             "volume adopt",
+            "volume download",
             "volume export",
             "volume import",
             "volume move",
@@ -172,7 +180,8 @@ class CommandTreeTest {
         for (CommandSpec command : leaves()) {
             if (command.findOption("--context") == null) {
                 assertThat(command.qualifiedName())
-                        .matches("skep ((certs|cluster|daemon) .*|backup verify|stack config|completion|up|down)");
+                        .matches(
+                                "skep ((certs|cluster|daemon) .*|backup verify|stack config|user import|completion|up|down)");
                 continue;
             }
             for (int depth = 0; depth <= arguments(command.qualifiedName()).size(); depth++) {

@@ -89,7 +89,7 @@ class MainTest {
     private static boolean exists(CommandLine skep, String arguments) {
         CommandLine command = skep;
         for (String word : arguments.split("\\s+", -1)) {
-            if (word.startsWith("-")) {
+            if (word.startsWith("-") && !word.equals("-")) {
                 if (command.getCommandSpec().findOption(word.split("=", 2)[0]) == null
                         && !command.isUnmatchedArgumentsAllowed()) {
                     return false;

@@ -1,15 +1,27 @@
 package io.skep.manager;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.proxy.MovingNames;
+import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
+import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A dry run with the leader's command handler, in a transaction that is never proposed. */
@@ -17,6 +29,8 @@ final class TransactionDryRun implements DryRun {
     private final Transaction transaction;
     private final CommandHandler handler;
     private final Instant now;
+    private final Set<String> pending = new HashSet<>();
+    private final List<String> deployed = new ArrayList<>();
 
     TransactionDryRun(ClusterAccess cluster, Instant now) {
         ClusterState state = cluster.read();
@@ -31,16 +45,44 @@ final class TransactionDryRun implements DryRun {
     }
 
     @Override
+    public void expectServices(List<String> names) {
+        // With an older manager, the client deploys the services one by one.
+        if (state().nodes().values().stream()
+                .allMatch(node -> node.getRole() != NodeRole.MANAGER
+                        || NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS)) {
+            pending.addAll(names);
+        }
+    }
+
+    @Override
     public CommandResult execute(Command command) {
         Transaction.Savepoint before = transaction.savepoint();
         try {
-            CommandResult result = handler.handle(transaction, now, command);
+            CommandResult result = handle(command);
             releasePorts(state().services().get(command.getUpdateService().getServiceId()));
             return result;
         } catch (CommandException e) {
             transaction.rollBack(before);
             throw e;
         }
+    }
+
+    private CommandResult handle(Command command) {
+        ServiceSpec spec = command.hasCreateService()
+                ? command.getCreateService().getSpec()
+                : command.getUpdateService().getSpec();
+        String name = spec.getAnnotations().getName();
+        if (!pending.remove(name) || !spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())) {
+            return handler.handle(transaction, now, command);
+        }
+        List<Service> holders = MovingNames.release(transaction, spec, pending);
+        CommandResult result = handler.handle(transaction, now, command);
+        RouteTable.of(state())
+                .rejectConflictsAmong(
+                        Stream.concat(deployed.stream(), Stream.of(name)).toList());
+        deployed.add(name);
+        holders.forEach(holder -> transaction.put(Kind.SERVICE, holder));
+        return result;
     }
 
     /** The allocator would release the ports that an update gives up, so that a later command can take them. */

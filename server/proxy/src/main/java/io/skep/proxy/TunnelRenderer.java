@@ -17,20 +17,20 @@ final class TunnelRenderer {
             bind unix@empty/tunnel.sock name tunnel mode 666 accept-proxy
             acl tunnel so_name -m beg tunnel
             acl secure var(sess.tunnel_secure) -m found
-            http-request unset-var(txn.lan) if tunnel
             """;
 
     /** The other side has ended TLS, unless it passes on its port 80. */
     private static final String FROM_PROTOCOL = """
             tcp-request session set-var(sess.tunnel_secure) bool(1) if tunnel !{ dst_port 80 }
+            http-request set-var(txn.client) src if tunnel
+            http-request deny deny_status 400 if tunnel !{ var(txn.client) -m found }
             """;
 
     /** The tunnel has appended the last value; any others are the client's. */
     private static final String FROM_HEADER = """
             tcp-request session set-var(sess.tunnel_secure) bool(1) if tunnel
-            http-request set-var(txn.told) req.hdr(@HEADER@,-1),ipmask(32,128) if tunnel
-            http-request deny deny_status 400 content-type text/plain string "400 Bad Request: the tunnel sent no client address in @HEADER@\\n" if tunnel !{ var(txn.told) -m found }
-            http-request set-var(txn.client) var(txn.told) if tunnel
+            http-request set-var(txn.client) req.hdr(@HEADER@,-1),ipmask(32,128) if tunnel
+            http-request deny deny_status 400 content-type text/plain string "400 Bad Request: the tunnel sent no client address in @HEADER@\\n" if tunnel !{ var(txn.client) -m found }
             http-request del-header @HEADER@ unless tunnel
             """;
 

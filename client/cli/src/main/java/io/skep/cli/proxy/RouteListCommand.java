@@ -37,7 +37,7 @@ final class RouteListCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         JsonView routes = daemon.api().get(ProxyCommand.PATH).at("ExternalRoutes");
         if (format.isJson()) {
-            terminal.printJson(routes);
+            terminal.printJson(routes.list().stream().map(JsonView::fields).toList());
         } else {
             List<List<String>> rows = new ArrayList<>();
             rows.add(List.of("NAME", "URL", "SETTINGS"));

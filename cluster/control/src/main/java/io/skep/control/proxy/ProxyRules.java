@@ -49,7 +49,7 @@ public final class ProxyRules {
     }
 
     /** Returns whether both have a route with the same name and path. */
-    public static boolean collide(ProxySpec one, ProxySpec other) {
+    static boolean collide(ProxySpec one, ProxySpec other) {
         return of(one).stream()
                 .anyMatch(rule -> rule.getHostsList().stream().anyMatch(host -> has(other, host, rule.getPath())));
     }

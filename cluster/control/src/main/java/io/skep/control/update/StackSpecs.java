@@ -9,8 +9,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.proxy.ProxyLabels;
-import io.skep.control.proxy.ProxyRules;
+import io.skep.control.proxy.MovingNames;
 import io.skep.control.proxy.RouteTable;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
@@ -35,7 +34,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Applies and restores the service specs of an update. */
@@ -121,21 +119,11 @@ final class StackSpecs {
      * judges the final names.
      */
     private void deploy(Transaction scratch, Instant now, StackUpdate update, ServiceSpec spec, Set<String> pending) {
-        List<Service> holders = pending.stream()
-                .flatMap(name -> Stream.ofNullable(own(scratch.state(), update, name)))
-                .filter(service -> service.getSpec().hasProxy()
-                        && ProxyRules.collide(service.getSpec().getProxy(), ProxyLabels.parseIfValid(spec)))
-                .toList();
-        if (holders.isEmpty()) {
+        Transaction released = new Transaction(scratch.state(), now);
+        if (MovingNames.release(released, spec, pending).isEmpty()) {
             commands.execute(scratch, now, deployment(scratch.state(), update, spec));
             return;
         }
-        Transaction released = new Transaction(scratch.state(), now);
-        holders.forEach(holder -> released.put(
-                Kind.SERVICE,
-                holder.toBuilder()
-                        .setSpec(holder.getSpec().toBuilder().clearProxy())
-                        .build()));
         Transaction deployed = new Transaction(released.state(), now);
         commands.execute(deployed, now, deployment(deployed.state(), update, spec));
         deployed.events().forEach(event -> copy(event, scratch));

@@ -82,6 +82,11 @@ final class AuthorizedCluster implements ClusterAccess {
         DryRun run = whole.dryRun(now);
         return new DryRun() {
             @Override
+            public void expectServices(List<String> names) {
+                run.expectServices(names);
+            }
+
+            @Override
             public ClusterState state() {
                 return visible(run.state(), CallerPermissions.access(run.state()));
             }

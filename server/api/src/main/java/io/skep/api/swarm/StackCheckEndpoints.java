@@ -157,6 +157,9 @@ public final class StackCheckEndpoints {
             }
             // The services would only repeat that those objects are missing.
             if (rejections.isEmpty()) {
+                dryRun.expectServices(in.objects("Services").stream()
+                        .map(service -> service.object("Spec").text("Name"))
+                        .toList());
                 for (JsonIn service : in.objects("Services")) {
                     String name = service.object("Spec").text("Name");
                     attempt("service", name, () -> service(service));

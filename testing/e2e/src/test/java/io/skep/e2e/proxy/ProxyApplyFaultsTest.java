@@ -28,9 +28,16 @@ final class ProxyApplyFaultsTest {
             String entry = "address: " + host.name() + ", role: manager";
             String packages = "--package " + DebianLab.packages();
 
-            cluster.write(
-                    "lan-domain: home\nproxy: {lan-subnets: [10.8.0.0/24], acme: {directory: 'https://localhost/acme'}}",
-                    entry);
+            cluster.write("""
+                    lan-domain: home
+                    proxy:
+                      lan-subnets: [10.8.0.0/24]
+                      acme: {directory: 'https://localhost/acme'}
+                      outside-port: 8443
+                      tunnel: {port: 8480, sources: [127.0.0.1], client-address: X-Real-IP}
+                      routes:
+                        NAS.home/: http://127.0.0.1:5000
+                        old.home: {redirect: 'https://a.home', access: public, options: [hsts]}""", entry);
             assertThat(cluster.apply(0, packages)).contains("haproxy", "start the HTTPS proxy");
             assertThat(host.shell("systemctl is-enabled haproxy").out()).contains("masked");
             assertThat(host.shell("systemctl is-active haproxy").out()).contains("inactive");
@@ -39,6 +46,9 @@ final class ProxyApplyFaultsTest {
             Await.untilPrints(
                     () -> host.shell("curl -skm 10 --connect-to ::" + host.address() + ": https://a.home"),
                     "the service is down");
+            assertThat(host.shell("curl -sim 10 -HHost:old.home -HX-Real-IP:192.0.2.1 127.0.0.1:8480/x")
+                            .expect())
+                    .contains("location: https://a.home/x", "strict-transport-security");
             assertThat(cluster.run(0, "skep cluster plan " + packages))
                     .containsIgnoringCase("no changes")
                     .doesNotContain("in use");

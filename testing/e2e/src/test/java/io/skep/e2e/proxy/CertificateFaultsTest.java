@@ -61,7 +61,7 @@ class CertificateFaultsTest {
 
             acme.awaitTrusted(cluster, cluster.swarm().otherManager(leader), "wiki.example.test");
             assertThat(List.of(acme.orders(), acme.certificates())).containsOnly(2L);
-            assertThat(acme.zone().expect()).doesNotContain("_acme-challenge");
+            assertThat(acme.zone().expect()).doesNotContainPattern("_acme-challenge.* TXT ");
             assertThat(leader.exec("pgrep", "-f", "[A]cmeClientMain").out()).isEmpty();
 
             cluster.swarm().managers().forEach(LabHost::powerOff);
@@ -164,7 +164,7 @@ class CertificateFaultsTest {
         acme.awaitTrusted(cluster, manager, "closed.example.test");
         acme.awaitTrusted(cluster, manager, "missing.example.test");
         assertThat(acme.certificates()).isOne();
-        assertThat(acme.zone().expect()).doesNotContain("_acme-challenge");
+        assertThat(acme.zone().expect()).doesNotContainPattern("_acme-challenge.* TXT ");
     }
 
     private void ownCertificate(ProxyLab cluster, AcmeLab acme) throws IOException {

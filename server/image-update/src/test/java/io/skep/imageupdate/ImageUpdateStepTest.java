@@ -173,6 +173,19 @@ class ImageUpdateStepTest {
     }
 
     @Test
+    void aStoppedServiceIsUpdatedOnlyAfterItsStart() throws Exception {
+        deploy("web", publish("1.2.2"), "minor");
+        Service web = state.services().values().iterator().next();
+        put(Kind.SERVICE, web.toBuilder().setStopped(true).build());
+        String next = publish("1.3.0");
+        assertThat(advance("0")).isEmpty();
+        assertThat(findings()).isEmpty();
+
+        put(Kind.SERVICE, web);
+        assertThat(advance("1h")).contains(next);
+    }
+
+    @Test
     void reportsTooManyStrayTags() throws Exception {
         registry.created = "2021-03-01T10:00:00Z";
         for (int patch = 0; patch <= 32; patch++) {

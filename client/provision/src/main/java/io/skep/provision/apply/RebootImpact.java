@@ -54,6 +54,13 @@ record RebootImpact(ApiClient api) {
         if (api.find("/skep/rebalance").text("State").equals("running")) {
             return "tasks are being rebalanced";
         }
+        // On any node, because such a task also ends with the manager that its client is connected to.
+        for (JsonView task : api.find("/tasks" + ApiRequest.filters(Map.of("runtime", List.of("one-off"))))
+                .list()) {
+            if (task.text("DesiredState").matches("ready|running")) {
+                return "a command of skep run is running as task " + task.text("Name");
+            }
+        }
         return api.find("/skep/stack-updates").list().stream()
                 .filter(update -> !update.flag("Finished"))
                 .map(update -> "stack " + update.text("Stack") + " is being deployed")

@@ -3,6 +3,10 @@ package io.skep.provision.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiStatusException;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,5 +45,28 @@ final class RollingRebootTest {
         assertThat(run.forCommand(Set.of(), ALL, true).pending()).isEqualTo(ALL);
         assertThat(RebootJournal.NONE.forCommand(Set.of(), ALL, false).pending())
                 .isEqualTo(ALL);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ready, true", "running, true", "remove, false"})
+    void waitsForOneOffTasksOnAnyNode(String desiredState, boolean waits) throws IOException {
+        ApiClient api =
+                new ApiClient(
+                        () -> {
+                            throw new IOException("unexpected request");
+                        },
+                        new ApiClient.Limits(0, null, Duration.ZERO),
+                        (_, status, _) -> new ApiStatusException(status, "")) {
+                    @Override
+                    public JsonView find(String path) {
+                        return path.contains("one-off")
+                                ? new JsonView(List.of(
+                                        Map.of("Name", "db.run.1", "NodeID", "elm", "DesiredState", desiredState)))
+                                : JsonView.EMPTY;
+                    }
+                };
+
+        assertThat(new RebootImpact(api).obstacle("oak"))
+                .isEqualTo(waits ? "a command of skep run is running as task db.run.1" : "");
     }
 }

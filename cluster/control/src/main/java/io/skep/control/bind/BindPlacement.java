@@ -4,6 +4,7 @@ import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeObstacle;
@@ -18,6 +19,7 @@ import io.skep.wire.BindSource.Presence;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.Node;
+import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.util.Comparator;
@@ -84,6 +86,10 @@ public final class BindPlacement {
             chosen = nearEarlierData(
                     candidates.stream().filter(node -> obstacle(node) == null).toList());
         }
+        if (chosen.isEmpty() && task.hasOneOff()) {
+            // Its client does not wait for the next retry, so a node checks again now.
+            chosen = candidates.stream().filter(node -> tie(node) == null).toList();
+        }
         if (chosen.isEmpty()) {
             // The same reason at every attempt, so that the status is not rewritten.
             return new Selection(
@@ -144,7 +150,11 @@ public final class BindPlacement {
 
     /** Records that a node, which {@link #select} returned, creates the sources that it lacks. */
     public void claim(Transaction transaction, String nodeId) {
-        for (String path : missing(transaction.state().nodes().get(nodeId))) {
+        Node node = transaction.state().nodes().get(nodeId);
+        if (task.hasOneOff() && node != null && obstacle(node) != null) {
+            return;
+        }
+        for (String path : missing(node)) {
             BindSources.change(
                     transaction,
                     nodeId,
@@ -189,7 +199,7 @@ public final class BindPlacement {
     }
 
     private boolean hasRunOn(Node node) {
-        return state.tasksOfService(task.getServiceId()).stream()
+        return state.tasksOfService(TaskStates.specServiceId(task)).stream()
                 .anyMatch(other -> other.getNodeId().equals(node.getId()));
     }
 
@@ -256,10 +266,26 @@ public final class BindPlacement {
             return "node " + names(holders(path)) + " had it before; check that its disk is mounted";
         } else if (!creatable.contains(path)) {
             return "the service does not allow that";
+        } else if (task.hasOneOff() && serviceMayFind(path)) {
+            return "another node may have it";
         }
         return NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS
                 ? "only nodes with the current Skep create one"
                 : null;
+    }
+
+    /** A one-off task has fewer candidates than its service, which an empty source would draw away from its data. */
+    private boolean serviceMayFind(String path) {
+        Service service = state.services().get(TaskStates.specServiceId(task));
+        return service == null
+                || state.nodes().values().stream()
+                        .filter(node -> hasRunOn(node)
+                                || Constraints.match(
+                                        Constraints.of(
+                                                service.getSpec().getTask().getPlacement()),
+                                        node))
+                        .map(node -> BindSources.on(node, path))
+                        .anyMatch(source -> source.getPresence() != Presence.MISSING || source.getSeen());
     }
 
     private static String names(List<Node> nodes) {

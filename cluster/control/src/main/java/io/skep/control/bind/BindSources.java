@@ -2,6 +2,7 @@ package io.skep.control.bind;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -33,7 +34,7 @@ public final class BindSources {
     private BindSources() {}
 
     static Map<String, String> labels(ClusterState state, Task task) {
-        Service service = state.services().get(task.getServiceId());
+        Service service = state.services().get(TaskStates.specServiceId(task));
         return service == null ? Map.of() : service.getSpec().getAnnotations().getLabelsMap();
     }
 
@@ -155,10 +156,13 @@ public final class BindSources {
 
     /**
      * Returns the status to store for a node's report. A task that only found a source missing has not failed: it must
-     * neither use a restart attempt nor fail an update. {@link BindLocator} replaces it.
+     * neither use a restart attempt nor fail an update. {@link BindLocator} replaces it, unless it is a one-off task,
+     * whose client gets the error.
      */
     public static TaskStatus withoutFailure(ClusterState state, Task task, TaskStatus reported) {
-        return reported.getState() == TaskState.REJECTED && missingIn(state, task, reported) != null
+        return reported.getState() == TaskState.REJECTED
+                        && !task.hasOneOff()
+                        && missingIn(state, task, reported) != null
                 ? reported.toBuilder().setState(TaskState.SHUTDOWN).build()
                 : reported;
     }

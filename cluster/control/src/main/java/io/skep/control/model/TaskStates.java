@@ -31,6 +31,11 @@ public final class TaskStates {
         };
     }
 
+    /** Returns the ID of the service whose spec a task runs, also for a one-off task. */
+    public static String specServiceId(Task task) {
+        return task.hasOneOff() ? task.getOneOff().getServiceId() : task.getServiceId();
+    }
+
     /** Returns whether the desired state is at most COMPLETE, that is, the task is not being shut down. */
     public static boolean isDesired(Task task) {
         return task.getDesiredStateValue() <= TaskState.COMPLETE_VALUE;

@@ -5,6 +5,7 @@ import io.skep.common.MountLabels;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.TemplateContext;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.model.TaskStates;
 import io.skep.wire.Annotations;
 import io.skep.wire.Driver;
 import io.skep.wire.Mount;
@@ -33,7 +34,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     /** Returns the mounts of a task. */
     public static List<NamedMount> of(Task task) {
-        String serviceId = task.hasOneOff() ? task.getOneOff().getServiceId() : task.getServiceId();
+        String serviceId = TaskStates.specServiceId(task);
         return of(task.getSpec(), serviceId, task.getServiceAnnotations(), task.getSlot());
     }
 

@@ -37,7 +37,10 @@ final class BindPlacementTest {
 
     private static Node node(String id) {
         Node.Builder node = ControlFixtures.node(id);
-        node.getDescriptionBuilder().setFeatureLevel(id.equals("c") ? 0 : FeatureLevel.APPLICATIONS);
+        node.getDescriptionBuilder().setFeatureLevel(id.equals("c") ? 0 : FeatureLevel.CURRENT);
+        if (!id.equals("c")) {
+            node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1");
+        }
         return node.build();
     }
 
@@ -243,5 +246,55 @@ final class BindPlacementTest {
                 .filteredOn(task -> task.getNodeId().equals("c"))
                 .singleElement()
                 .matches(task -> task.getStatus().getErr().contains("only nodes with the current Skep"));
+    }
+
+    private String createWithoutTasks(String... constraints) {
+        ServiceSpec.Builder spec = spec("app", "/srv/data");
+        spec.getReplicatedBuilder().setReplicas(0);
+        spec.getTaskBuilder().getPlacementBuilder().addAllConstraints(List.of(constraints));
+        return create(spec);
+    }
+
+    private Task prepareOneOff(String serviceId) {
+        Command.Builder command = Command.newBuilder();
+        command.getChangeOneOffTaskBuilder().setServiceId(serviceId).getCreateBuilder();
+        assertThat(cluster.rejection(command)).isNull();
+        pass(5);
+        return cluster.tasks(Task::hasOneOff).getFirst();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a", "b"})
+    void aOneOffTaskFindsTheSourceBeforeItsServiceHasRun(String holder) {
+        disks.add(holder + ":/srv/data");
+
+        assertThat(prepareOneOff(createWithoutTasks()).getNodeId()).isEqualTo(holder);
+    }
+
+    @Test
+    void aServiceFollowsTheSourceThatItsOneOffTaskCreated() {
+        String id = createWithoutTasks("node.id!=c");
+        Task setup = prepareOneOff(id);
+        assertThat(setup.getStatus().getState()).isEqualTo(TaskState.READY);
+
+        cluster.scale(id, 1);
+        pass(10);
+        assertThat(nodesOf(id)).containsExactly(setup.getNodeId());
+        assertThat(disks).containsExactly(setup.getNodeId() + ":/srv/data");
+    }
+
+    @Test
+    void aOneOffTaskCreatesNoSourceThatANodeOfItsServiceMayHave() {
+        assertThat(prepareOneOff(createWithoutTasks()).getStatus().getErr()).contains("does not exist: /srv/data");
+        assertThat(disks).isEmpty();
+    }
+
+    @Test
+    void aOneOffTaskFailsIfItsSourceHasVanished() {
+        disks.add("a:/srv/data");
+        String id = createWithoutTasks();
+        disks.clear();
+
+        assertThat(prepareOneOff(id).getStatus().getState()).isEqualTo(TaskState.REJECTED);
     }
 }

@@ -20,6 +20,7 @@ import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
@@ -321,5 +322,16 @@ class NotificationScenarioTest {
                 NotificationCommands.require(cluster.state(), "phone").getOutboxList();
         assertThat(outbox).hasSize(50).extracting(Notification::getId).doesNotHaveDuplicates();
         assertThat(outbox.getFirst().getBody()).isEqualTo("stack shop: event 10\n  cause\nFix: retry\n  skep status");
+    }
+
+    @Test
+    void stoppedServiceSendsNoMessage() {
+        create("web", "elm");
+        Command.Builder stop = Command.newBuilder();
+        stop.getChangeServiceStateBuilder().setServiceId("web-id").setAction(ChangeServiceState.Action.STOP);
+        assertThat(cluster.rejection(stop)).isNull();
+
+        assertThat(after(600)).isEmpty();
+        assertThat(cluster.running("web-id")).isEmpty();
     }
 }

@@ -14,6 +14,7 @@ import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.BrokenStep;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
@@ -235,5 +236,21 @@ class ProxyOutageTest {
 
         cluster.node("oak", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
         assertThat(sampleGossip(nextLeader, 20, true)).isZero();
+    }
+
+    @Test
+    void aStoppedServiceKeepsItsRouteWithoutAnOutage() {
+        report(listening("", 8080));
+        cluster.advance(STARTED);
+        assertThat(findings()).isNotEmpty();
+
+        Command.Builder stop = Command.newBuilder();
+        stop.getChangeServiceStateBuilder().setServiceId("web-id").setAction(ChangeServiceState.Action.STOP);
+        assertThat(cluster.rejection(stop)).isNull();
+        cluster.advance(STARTED);
+        ProxyStatus proxy = new ProxyStatus(cluster.state(), cluster.state(), cluster.world.now());
+        assertThat(proxy.routes()).hasSize(1);
+        assertThat(proxy.failingBackends()).isEmpty();
+        assertThat(findings()).isEmpty();
     }
 }

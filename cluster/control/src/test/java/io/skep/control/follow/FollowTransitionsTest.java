@@ -411,7 +411,7 @@ class FollowTransitionsTest {
         deploy("a", "");
         container.setImage("web:1.0.1").setEnv(0, "A=1").setEnv(1, "B=1");
         web.getSpecBuilder().getTaskBuilder().setForceUpdate(1).setResources(ResourceRequirements.getDefaultInstance());
-        put(Kind.SERVICE, web.build());
+        put(Kind.SERVICE, web.setStopped(true).build());
         assertThat(StackDrift.of(state, stack())).isEmpty();
 
         container.setImage("web:2.0.0").addEnv("C=1");

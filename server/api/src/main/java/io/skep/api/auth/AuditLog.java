@@ -197,7 +197,7 @@ public final class AuditLog {
 
     private static String name(ClusterState state, String route, String given) {
         try {
-            return switch (route.split("/", 3)[1]) {
+            return switch (route.replace("/skep/services/", "/services/").split("/", 3)[1]) {
                 case "services" -> Kind.SERVICE.name(ObjectLookup.find(state, Kind.SERVICE, given));
                 case "secrets" -> Kind.SECRET.name(ObjectLookup.find(state, Kind.SECRET, given));
                 case "configs" -> Kind.CONFIG.name(ObjectLookup.find(state, Kind.CONFIG, given));

@@ -735,6 +735,26 @@ class AccessOverTlsTest {
     }
 
     @Test
+    void theAuditLogNamesAServiceThatWasStoppedByItsId() throws Exception {
+        upgradeManager();
+        String id = Objects.requireNonNull(cluster.read().services().byName("shop_web"))
+                .getId();
+
+        assertThat(post("otto", "/skep/services/" + id + "/stop", "{}").status())
+                .isEqualTo(200);
+        assertThat(request("root", "GET /skep/access/log?user=otto&tail=1&", "").body())
+                .contains("shop_web (" + id + ")");
+    }
+
+    @Test
+    void notEvenAnAdministratorReachesTheOwnersFiles() throws Exception {
+        for (String method : List.of("GET", "POST")) {
+            assertThat(request("root", method + " /skep/owner-files", "").body())
+                    .contains("only a manager's Unix socket");
+        }
+    }
+
+    @Test
     void accessCheckMatchesRealDecisions() throws Exception {
         String yes = "\"Allowed\":true";
         String no = "\"Allowed\":false";

@@ -56,6 +56,10 @@ public final class NodeProxy implements AutoCloseable {
     private static final Duration FULL_CHECK = Duration.ofSeconds(30);
 
     private static final String CONFIG_FILE = "config.pb";
+
+    /** Replaces that file while a route has a login, which 0.3.0 would ignore after a downgrade. */
+    private static final String LOGIN_CONFIG_FILE = "config-2.pb";
+
     private static final String BLOCKS_FILE = "blocks";
 
     /** The last attempt to apply a configuration. Its failure is empty if HAProxy runs or has stopped as wanted. */
@@ -120,7 +124,8 @@ public final class NodeProxy implements AutoCloseable {
         attempt = null;
         try {
             blocks = BackendBlocks.parse(Files.readString(directory.resolve(BLOCKS_FILE)));
-            stored = ProxyConfig.parseFrom(Files.readAllBytes(directory.resolve(CONFIG_FILE)));
+            String file = Files.exists(directory.resolve(CONFIG_FILE)) ? CONFIG_FILE : LOGIN_CONFIG_FILE;
+            stored = ProxyConfig.parseFrom(Files.readAllBytes(directory.resolve(file)));
             desired = stored;
         } catch (IOException | NumberFormatException e) {
             LOG.warn("proxy: failed to read the last configuration, waiting for a manager: {}", e.toString());
@@ -367,7 +372,13 @@ public final class NodeProxy implements AutoCloseable {
         if (!config.equals(stored)) {
             PrivateFiles.createDirectory(directory);
             AtomicFiles.write(directory.resolve(BLOCKS_FILE), blocks.format().getBytes(StandardCharsets.UTF_8));
-            PrivateFiles.write(directory.resolve(CONFIG_FILE), config.toByteArray(), PrivateFiles.Readers.OWNER);
+            boolean hasLogin = config.getRoutesList().stream()
+                    .anyMatch(route -> route.getOptions().hasLogin());
+            PrivateFiles.write(
+                    directory.resolve(hasLogin ? LOGIN_CONFIG_FILE : CONFIG_FILE),
+                    config.toByteArray(),
+                    PrivateFiles.Readers.OWNER);
+            Files.deleteIfExists(directory.resolve(hasLogin ? CONFIG_FILE : LOGIN_CONFIG_FILE));
             stored = config;
         }
     }

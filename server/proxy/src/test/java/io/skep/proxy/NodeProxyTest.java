@@ -6,8 +6,10 @@ import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.NodeConditions;
 import io.skep.linux.SearchPath;
 import io.skep.wire.ProxyConfig;
+import io.skep.wire.ProxyOptions;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
+import io.skep.wire.RouteLogin;
 import io.skep.wire.ServedCertificate;
 import java.io.IOException;
 import java.io.InputStream;
@@ -117,6 +119,21 @@ class NodeProxyTest {
         proxy = open(PROGRAM, directory, conditions);
         new HaproxyProcess(directory).stop();
         await("404", () -> curl("https://b.home"));
+    }
+
+    @Test
+    void storesALoginWhereAnEarlierReleaseDoesNotResumeIt() throws Exception {
+        serve("a.home");
+        assertThat(directory.resolve("config.pb")).exists();
+        config.addRoutes(
+                route("a.home", "").setOptions(ProxyOptions.newBuilder().setLogin(RouteLogin.getDefaultInstance())));
+        serve("b.home");
+        assertThat(directory.resolve("config.pb")).doesNotExist();
+
+        proxy.close();
+        new HaproxyProcess(directory).stop();
+        proxy = open(PROGRAM, directory, conditions);
+        await("401", () -> curl("https://a.home"));
     }
 
     @Test

@@ -85,7 +85,7 @@ class RouteOptionsTest {
         for (ServerSocket socket : reserved) {
             socket.close();
         }
-        devices = new ProcessBuilder(PROGRAM, "-db", "-f", "devices.cfg")
+        devices = new ProcessBuilder("haproxy", "-db", "-f", "devices.cfg")
                 .directory(root.toFile())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

@@ -15,19 +15,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys {@code outside-port}, {@code tunnel} and {@code routes} under {@code proxy}, in the form that the cluster
- * stores, so that the two can be compared.
+ * The keys {@code outside-port}, {@code tunnel}, {@code request-log} and {@code routes} under {@code proxy}, in the
+ * form that the cluster stores, so that the two can be compared. Null leaves the cluster's setting as it is.
  *
- * @param tunnelPort 0 for no tunnel
- * @param routes sorted by name; null to leave the cluster's as they are
+ * @param routes sorted by name
  */
 public record ProxyRouting(
-        int outsidePort,
-        int tunnelPort,
-        List<String> tunnelSources,
-        String clientAddress,
+        @Nullable Integer outsidePort,
+        @Nullable Tunnel tunnel,
+        @Nullable Boolean requestLog,
         @Nullable List<Device> routes) {
-    static final ProxyRouting NONE = new ProxyRouting(0, 0, List.of(), "", null);
+    static final ProxyRouting NONE = new ProxyRouting(null, null, null, null);
 
     private static final List<String> ROUTE_KEYS =
             List.of("url", "access", "options", "redirect", "tls", "tls-name", "login", "login-exempt");
@@ -35,22 +33,40 @@ public record ProxyRouting(
     /** A route to a device outside the cluster. */
     public record Device(String name, String url, Map<String, String> settings) {}
 
-    static ProxyRouting parse(YamlValue.Mapping proxy) throws YamlException {
-        int outside = ProxySection.port(proxy, "outside-port", 0);
-        List<Device> routes = proxy.get("routes") == null
-                ? null
-                : devices(proxy.require("routes").asMapping("routes"));
-        if (proxy.get("tunnel") == null) {
-            return new ProxyRouting(outside, 0, List.of(), "", routes);
+    /** The tunnel port, which is closed if it is 0. */
+    public record Tunnel(int port, List<String> sources, String clientAddress) {
+        /** Reads a response of {@code GET /skep/proxy}. */
+        public static Tunnel of(JsonView proxy) {
+            JsonView tunnel = proxy.at("Tunnel");
+            return new Tunnel((int) tunnel.number("Port"), tunnel.strings("Sources"), tunnel.text("ClientAddress"));
         }
-        YamlValue.Mapping tunnel = proxy.require("tunnel").asMapping("tunnel");
-        tunnel.allowOnly(List.of("port", "sources", "client-address"));
+    }
+
+    static ProxyRouting parse(YamlValue.Mapping proxy) throws YamlException {
+        YamlValue outside = proxy.get("outside-port");
+        YamlValue tunnel = proxy.get("tunnel");
+        YamlValue log = proxy.get("request-log");
+        YamlValue routes = proxy.get("routes");
+        if (log != null && !(log.toJson() instanceof Boolean)) {
+            throw log.position().error("invalid request-log: expected true or false");
+        }
         return new ProxyRouting(
-                outside,
+                outside == null ? null : outside.asInteger("outside-port", 0, ProxySection.PORT_MAX),
+                tunnel == null ? null : parseTunnel(tunnel),
+                log == null ? null : (Boolean) log.toJson(),
+                routes == null ? null : devices(routes.asMapping("routes")));
+    }
+
+    private static Tunnel parseTunnel(YamlValue value) throws YamlException {
+        if (value.toJson() instanceof Boolean open && !open) {
+            return new Tunnel(0, List.of(), "");
+        }
+        YamlValue.Mapping tunnel = value.asMapping("tunnel");
+        tunnel.allowOnly(List.of("port", "sources", "client-address"));
+        return new Tunnel(
                 tunnel.require("port").asInteger("port", 1, ProxySection.PORT_MAX),
                 sources(tunnel.require("sources")),
-                tunnel.require("client-address").asText("client-address").toLowerCase(Locale.ROOT),
-                routes);
+                tunnel.require("client-address").asText("client-address").toLowerCase(Locale.ROOT));
     }
 
     private static List<String> sources(YamlValue value) throws YamlException {
@@ -105,14 +121,32 @@ public record ProxyRouting(
     }
 
     public boolean isUsed() {
-        return outsidePort != 0 || tunnelPort != 0 || (routes != null && !routes.isEmpty());
+        return (outsidePort != null && outsidePort != 0)
+                || (tunnel != null && tunnel.port() != 0)
+                || (requestLog != null && requestLog)
+                || (routes != null && !routes.isEmpty());
     }
 
     /** Returns its fields of {@code POST /skep/proxy}. */
     public Map<String, Object> request() {
         Map<String, Object> request = new HashMap<>();
-        request.put("OutsidePort", outsidePort);
-        request.put("Tunnel", Map.of("Port", tunnelPort, "Sources", tunnelSources, "ClientAddress", clientAddress));
+        if (outsidePort != null) {
+            request.put("OutsidePort", outsidePort);
+        }
+        if (tunnel != null) {
+            request.put(
+                    "Tunnel",
+                    Map.of(
+                            "Port",
+                            tunnel.port(),
+                            "Sources",
+                            tunnel.sources(),
+                            "ClientAddress",
+                            tunnel.clientAddress()));
+        }
+        if (requestLog != null) {
+            request.put("RequestLog", requestLog);
+        }
         if (routes != null) {
             request.put(
                     "ExternalRoutes",
@@ -127,14 +161,14 @@ public record ProxyRouting(
     /** Describes what differs from a response of {@code GET /skep/proxy}. */
     public List<String> changes(JsonView current) {
         List<String> changes = new ArrayList<>();
-        if (outsidePort != current.number("OutsidePort")) {
+        if (outsidePort != null && outsidePort != current.number("OutsidePort")) {
             changes.add(outsidePort == 0 ? "remove the outside port" : "set the outside port " + outsidePort);
         }
-        JsonView tunnel = current.at("Tunnel");
-        if (tunnelPort != tunnel.number("Port")
-                || !tunnelSources.equals(tunnel.strings("Sources"))
-                || !clientAddress.equals(tunnel.text("ClientAddress"))) {
-            changes.add(tunnelPort == 0 ? "close the tunnel port" : "listen for a tunnel on port " + tunnelPort);
+        if (tunnel != null && !tunnel.equals(Tunnel.of(current))) {
+            changes.add(tunnel.port() == 0 ? "close the tunnel port" : "listen for a tunnel on port " + tunnel.port());
+        }
+        if (requestLog != null && requestLog != current.flag("RequestLog")) {
+            changes.add("turn the request log " + (requestLog ? "on" : "off"));
         }
         if (routes != null) {
             Map<String, Device> stored = new TreeMap<>();

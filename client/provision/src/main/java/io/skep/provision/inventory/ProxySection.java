@@ -49,7 +49,8 @@ public record ProxySection(
         if (!(value instanceof YamlValue.Mapping proxy)) {
             throw value.position().error("invalid proxy: expected true, false or a mapping");
         }
-        proxy.allowOnly(List.of("http-port", "https-port", "outside-port", "lan-subnets", "tunnel", "routes", "acme"));
+        proxy.allowOnly(List.of(
+                "http-port", "https-port", "outside-port", "lan-subnets", "tunnel", "request-log", "routes", "acme"));
         int http = port(proxy, "http-port", HTTP_PORT);
         int https = port(proxy, "https-port", HTTPS_PORT);
         if (http == https) {
@@ -65,7 +66,7 @@ public record ProxySection(
                 ProxyRouting.parse(proxy));
     }
 
-    static int port(YamlValue.Mapping proxy, String key, int byDefault) throws YamlException {
+    private static int port(YamlValue.Mapping proxy, String key, int byDefault) throws YamlException {
         YamlValue value = proxy.get(key);
         return value == null ? byDefault : value.asInteger(key, 1, PORT_MAX);
     }

@@ -68,7 +68,7 @@ final class HostPlanner {
                 skepSources.forEach(source -> rules.add(new FirewallRule(source, FirewallRule.REPLICA_PORTS, "tcp")));
             }
             rules.addAll(ProxyPlanner.rules(host, proxyPorts, sources));
-            rules.addAll(new ProxyPlanner(inventory).tunnelRules(host));
+            rules.addAll(new ProxyPlanner(inventory).tunnelRules(host, observed.cluster()));
             rules.removeAll(facts.machine().firewallRules());
         }
         if (!rules.isEmpty()) {

@@ -5,6 +5,7 @@ import io.skep.common.Subnet;
 import io.skep.provision.host.FirewallRule;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;
+import io.skep.provision.inventory.ProxyRouting;
 import io.skep.provision.inventory.ProxySection;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import java.math.BigInteger;
@@ -74,13 +75,17 @@ public final class ProxyPlanner {
     }
 
     /** Returns the rules that let a tunnel's sources reach its port. */
-    List<FirewallRule> tunnelRules(InventoryHost host) {
-        if (proxy == null || !host.runsSkep()) {
+    List<FirewallRule> tunnelRules(InventoryHost host, @Nullable ClusterFacts cluster) {
+        if (ports(host, cluster).isEmpty()) {
             return List.of();
         }
-        int port = proxy.routing().tunnelPort();
+        ProxyRouting.Tunnel tunnel = proxy == null ? null : proxy.routing().tunnel();
+        if (tunnel == null) {
+            tunnel = ProxyRouting.Tunnel.of(cluster == null ? JsonView.EMPTY : cluster.proxy());
+        }
+        int port = tunnel.port();
         // A firewall lists a single address without a prefix length.
-        return proxy.routing().tunnelSources().stream()
+        return tunnel.sources().stream()
                 .map(Subnet::parse)
                 .filter(source -> !source.address().isLoopbackAddress())
                 .map(source -> source.size().equals(BigInteger.ONE) ? Subnet.text(source.address()) : source.toString())

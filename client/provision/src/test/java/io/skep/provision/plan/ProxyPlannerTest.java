@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.provision.host.FirewallRule;
+import io.skep.provision.inventory.ProxyRouting;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +64,21 @@ final class ProxyPlannerTest {
     }
 
     @Test
+    void keepsTheTunnelOutsidePortAndRequestLogUnlessTheFileNamesThem() throws IOException {
+        String set = ON.replace(
+                "443", "443, OutsidePort: 8443, RequestLog: true, Tunnel: {Port: 8480, Sources: [172.16.0.5/32]}");
+
+        ClusterPlan kept = plan(set, "proxy: {lan-subnets: []}");
+        assertThat(kept.steps()).doesNotContainKey(ClusterStep.PROXY);
+        assertThat(kept.hosts().getLast().rules()).contains(new FirewallRule("172.16.0.5", 8480, "tcp"));
+        assertThat(new ProxyRouting(null, null, true, null).request()).isEqualTo(Map.of("RequestLog", true));
+        assertThat(plan(set, "proxy: {outside-port: 0, tunnel: false, request-log: false}")
+                        .steps()
+                        .get(ClusterStep.PROXY))
+                .endsWith("remove the outside port, close the tunnel port, turn the request log off");
+    }
+
+    @Test
     void warnsAboutAnotherProgramOnItsPort() throws IOException {
         assertThat(plan(ON + ", ports: {443/tcp: nginx, 80/tcp: haproxy}", "proxy: true")
                         .warnings())
@@ -78,6 +95,7 @@ final class ProxyPlannerTest {
             {https-port: 0}        | https-port
             {lan-subnets: [vpn]}   | invalid LAN subnet
             {tunnel: {port: 8480}} | sources
+            {request-log: all}     | expected true or false
             {routes: {nas: x}}     | invalid route
             {acme: {provider: x}}  | provider
             """)

@@ -106,6 +106,7 @@ final class ProxyNamePolicy {
             boolean updating = service.getUpdateStatus().getState() == UpdateStatus.UpdateState.UPDATING;
             boolean uses = overlaps(ProxyRules.hosts(other), host)
                     || KeyHolders.names(other).contains(host)
+                    || (ProxySyntax.isWildcard(host) && overlaps(KeyHolders.names(other), host))
                     || (updating && overlaps(ProxyRules.hosts(service.getPreviousSpec()), host))
                     || (!lanName.isEmpty() && LanNamePolicy.hasName(other, lanName));
             if (uses && rights.roleFor(other.getAnnotations()).getNumber() < AccessRule.Role.OPERATOR_VALUE) {

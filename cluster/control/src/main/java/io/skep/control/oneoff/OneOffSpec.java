@@ -19,6 +19,7 @@ final class OneOffSpec {
     static TaskSpec of(ServiceSpec service, ChangeOneOffTask.Create request) {
         TaskSpec.Builder spec = service.getTask().toBuilder()
                 .clearProxyPort()
+                .clearProxyExtraPorts()
                 .clearProxyNeedsSkep()
                 .clearNetworks()
                 .setRestart(RestartPolicy.newBuilder().setCondition(RestartPolicy.RestartCondition.NONE));
@@ -44,7 +45,12 @@ final class OneOffSpec {
             container.putLabels(STACK_LABEL, stack);
         }
         if (container.hasHostOptions()) {
-            container.getHostOptionsBuilder().clearBoundPorts().clearFixedAddresses();
+            // The signal that makes a server reload its certificate would end another command.
+            container
+                    .getHostOptionsBuilder()
+                    .clearBoundPorts()
+                    .clearFixedAddresses()
+                    .clearTlsSignal();
         }
     }
 

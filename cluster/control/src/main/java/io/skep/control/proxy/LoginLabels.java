@@ -18,8 +18,10 @@ import io.skep.wire.RouteLogin;
 import io.skep.wire.ServiceSpec;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Validates the labels that put a login in front of a route. */
 final class LoginLabels {
@@ -76,6 +78,25 @@ final class LoginLabels {
         return UserNames.isValid(word) && !KEYWORDS.contains(lower) && !BOOLEANS.contains(lower);
     }
 
+    /** Rejects a login label in a place where it would leave a route open. */
+    static void checkPlacement(ServiceSpec spec) {
+        Map<String, String> labels = ProxyLabels.of(spec);
+        String owner = spec.getTask().getContainer().getHostOptions().getNetworkService();
+        if (!owner.isEmpty() && labels.containsKey(SkepLabel.PROXY_LOGIN.key())) {
+            throw ProxyCommands.invalid("conflicting options: the label " + SkepLabel.PROXY_LOGIN.key()
+                    + " and io.skep.network-mode; put the route and its login on service " + owner);
+        }
+        if (!labels.containsKey(SkepLabel.PROXY_HOST.key())) {
+            return;
+        }
+        for (String key : spec.getTask().getContainer().getLabelsMap().keySet()) {
+            if (key.startsWith(ProxyLabels.PREFIX) && key.endsWith(".login") && !labels.containsKey(key)) {
+                throw ProxyCommands.invalid("container label " + key + " would not protect the route; make it a service"
+                        + " label with --label, or move it to deploy.labels in the stack file");
+            }
+        }
+    }
+
     /** Rejects a service whose clients could reach a port with a login without the proxy. */
     static void checkNoBypass(ClusterState state, ServiceSpec spec, ProxySpec proxy, int mainPort) {
         List<Integer> ports = ProxyRules.of(proxy).stream()
@@ -110,8 +131,46 @@ final class LoginLabels {
                         + ", by which clients would bypass the login; " + fix);
     }
 
-    /** Returns a warning if some of a service's clients cannot reach the login page. */
     static List<String> warnings(ClusterState state, ServiceSpec spec) {
+        List<ProxyRule> rules = ProxyRules.of(spec);
+        Stream<String> open = rules.stream()
+                .filter(rule -> rule.getOptions().hasLogin())
+                .flatMap(guarded -> rules.stream().flatMap(other -> openCopy(rules, guarded, other).stream()));
+        return Stream.concat(open, unreachableLogin(state, spec).stream()).toList();
+    }
+
+    /** Returns a warning if another route leads to a guarded one's pages. Opening a whole second name is deliberate. */
+    private static Optional<String> openCopy(List<ProxyRule> rules, ProxyRule guarded, ProxyRule other) {
+        if (other.getOptions().hasLogin()
+                || other.getPort() != guarded.getPort()
+                || other.getOptions().getRedirect().startsWith("http")
+                || (other.getPath().isEmpty() && guarded.getPath().isEmpty())
+                || !isUnder(backendPath(guarded), backendPath(other))) {
+            return Optional.empty();
+        }
+        String path = other.getPath()
+                + backendPath(guarded).substring(backendPath(other).length());
+        return other.getHostsList().stream()
+                .filter(host -> rules.stream()
+                        .noneMatch(longer -> longer.getHostsList().contains(host)
+                                && longer.getPath().length() > other.getPath().length()
+                                && isUnder(path, longer.getPath())))
+                .findFirst()
+                .map(host -> host + path + " serves the pages of " + guarded.getHosts(0) + guarded.getPath()
+                        + " without a login; give it a login too"
+                        + (other.getOptions().getStripPath() ? ", or remove its option strip-path" : ""));
+    }
+
+    private static String backendPath(ProxyRule rule) {
+        return rule.getOptions().getStripPath() ? "" : rule.getPath();
+    }
+
+    private static boolean isUnder(String path, String prefix) {
+        return (path + "/").startsWith(prefix + "/");
+    }
+
+    /** Returns a warning if some of a service's clients cannot reach the login page. */
+    private static List<String> unreachableLogin(ClusterState state, ServiceSpec spec) {
         List<ProxyRule> rules = ProxyRules.of(spec).stream()
                 .filter(rule -> rule.getOptions().hasLogin())
                 .toList();

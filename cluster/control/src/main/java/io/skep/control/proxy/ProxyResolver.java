@@ -93,6 +93,7 @@ public final class ProxyResolver {
     }
 
     private static ServiceSpec withRoutes(ClusterState state, ServiceSpec spec) {
+        LoginLabels.checkPlacement(spec);
         ProxySpec proxy = ProxyLabels.parse(spec);
         if (proxy == null) {
             return withoutRoutes(spec);

@@ -42,6 +42,7 @@ class KeyAccessTest {
         "tls.names, mqtt.home, outside your operator scope",
         "tls.names, skep.home, outside your operator scope",
         "tls.names, nas.home, outside your operator scope",
+        "proxy.host, *.mail.home, outside your operator scope",
         "proxy.host, mqtt.home, outside your operator scope"
     })
     void checksEachName(String label, String value, String expected) {
@@ -59,7 +60,8 @@ class KeyAccessTest {
                 .getTaskBuilder()
                 .getContainerBuilder()
                 .getHostOptionsBuilder()
-                .addTlsNames("mqtt.home");
+                .addTlsNames("mqtt.home")
+                .addTlsNames("imap.mail.home");
         Service.Builder own = ControlFixtures.service("own", 0);
         own.getSpecBuilder().getAnnotationsBuilder().putLabels("team", "shop");
         own.getSpecBuilder().getProxyBuilder().addHosts("own.home");

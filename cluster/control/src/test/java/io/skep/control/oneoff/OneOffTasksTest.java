@@ -8,8 +8,11 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeOneOffTask;
 import io.skep.wire.Command;
+import io.skep.wire.HostOptions;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
 import java.time.Duration;
 import java.util.List;
@@ -90,6 +93,22 @@ final class OneOffTasksTest {
             nodes.run(create());
         }
         assertThat(cluster.rejection(create())).contains("limit of 32 commands");
+    }
+
+    @Test
+    void getsTheCertificatesButNoRenewalSignalOrProxyPorts() {
+        ServiceSpec.Builder service = ServiceSpec.newBuilder();
+        service.getTaskBuilder()
+                .setProxyPort(80)
+                .addProxyExtraPorts(81)
+                .getContainerBuilder()
+                .getHostOptionsBuilder()
+                .addTlsNames("mail.home")
+                .setTlsSignal("HUP");
+        TaskSpec spec = OneOffSpec.of(service.build(), ChangeOneOffTask.Create.getDefaultInstance());
+        assertThat(spec.getProxyExtraPortsList()).isEmpty();
+        assertThat(spec.getContainer().getHostOptions())
+                .isEqualTo(HostOptions.newBuilder().addTlsNames("mail.home").build());
     }
 
     private String run() {

@@ -65,6 +65,8 @@ final class RoutingJson {
                                 options.getHsts(),
                                 "http",
                                 options.getHttp(),
+                                "login",
+                                options.hasLogin(),
                                 "tls",
                                 options.hasTls())
                         .entrySet()

@@ -2,6 +2,7 @@ package io.skep.e2e.replica;
 
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.replica.ReplicaCluster.Pair;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -14,6 +15,9 @@ final class ReplicaBenchmark {
     private static final String VOLUME = Database.POSTGRES.fullName();
     private static final int ROUNDS = 3;
     private static final int VOLUMES = 20;
+
+    /** The replicas are created one at a time, in any order. */
+    private static final Duration ALL_CONVERTED = Duration.ofMinutes(30);
 
     private final ReplicaCluster cluster;
 
@@ -104,7 +108,11 @@ final class ReplicaBenchmark {
         List<Long> before =
                 ReplicaCluster.GUESTS.stream().map(this::availableKibibytes).toList();
         cluster.skep(1, "volume replicate --detach " + String.join(" ", names)).expect();
-        Pair pair = names.stream().map(cluster::awaitSync).toList().getFirst();
+        for (String name : names) {
+            var _ = Await.untilMatches(
+                    name + " is in sync", ALL_CONVERTED, () -> cluster.pair(1, name), Pair::isInSync);
+        }
+        Pair pair = cluster.awaitSync(names.getFirst());
         for (int guest : List.of(pair.primary(), pair.standby())) {
             System.out.printf(
                     "memory per volume with %d volumes, on the %s: %.1f MiB%n",

@@ -49,13 +49,16 @@ final class TutorialFaultsTest {
             try (LabRegistry registry = new LabRegistry(lab.network());
                     LaptopTerminal terminal = hosts.openTerminal(false)) {
                 hosts.mirror(registry, images());
+                hosts.mirror(registry, List.of(GiteaAdministration.IMAGE));
                 String server = "127.0.0.1:" + LabAddresses.allocatePort();
                 terminal.run("busybox httpd -h served -p " + server).expect();
                 terminal.run("! command -v java docker sudo").expect();
 
                 terminal.run(install.getFirst().replace("URL", "http://" + server))
                         .expect();
-                followTutorial(hosts, terminal);
+                followUntilTheBackup(hosts, terminal);
+                new GiteaAdministration(terminal).runAll();
+                followTheRest(hosts, terminal);
             }
         }
     }
@@ -77,12 +80,13 @@ final class TutorialFaultsTest {
                     terminal.run(command.replace("URL", "file:///home/ann/origin.git"))
                             .expect();
                 }
-                followTutorial(hosts, terminal);
+                followUntilTheBackup(hosts, terminal);
+                followTheRest(hosts, terminal);
             }
         }
     }
 
-    private static void followTutorial(TutorialLab hosts, LaptopTerminal terminal) throws IOException {
+    private static void followUntilTheBackup(TutorialLab hosts, LaptopTerminal terminal) throws IOException {
         assertThat(follow(terminal, "## 2."))
                 .contains("Password for sudo on elm", "stops and starts photos", "Ctrl-C", "3/3 managers", "4/4 ready")
                 .doesNotContain("Password for sudo on oak", "Password for sudo on nas");
@@ -95,7 +99,9 @@ final class TutorialFaultsTest {
                 .doesNotContain("Updating service blog_db");
         assertThat(follow(terminal, "## 5.")).contains("volume blog_db: snapshot", "volume blog_files: snapshot");
         checkBundle(terminal);
+    }
 
+    private static void followTheRest(TutorialLab hosts, LaptopTerminal terminal) throws IOException {
         assertThat(commands(TUTORIAL, "## 6.")).contains(NEEDS_DRBD);
         assertThat(follow(terminal, "## 6."))
                 .contains("Stack blog is deployed.")

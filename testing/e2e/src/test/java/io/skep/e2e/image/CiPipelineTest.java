@@ -185,7 +185,8 @@ class CiPipelineTest {
         stock.docker("push", own).expect();
         assertThat(stock.docker("push", base).expectFailure()).contains("belongs to the pull-through cache");
 
-        assertThat(arm.docker("pull", own).expectFailure()).contains("--label-add io.skep.registry=pull " + arm.name());
+        assertThat(arm.docker("pull", own).expectFailure())
+                .contains("skep node label " + arm.name() + " io.skep.registry=pull");
         first.docker("node", "update", "--label-add", "io.skep.registry=pull", arm.name())
                 .expect();
         assertThat(arm.exec("curl", "-s", "-X", "DELETE", "http://localhost:5000/v2/own/manifests/1")

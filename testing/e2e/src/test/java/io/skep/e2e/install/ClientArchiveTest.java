@@ -72,7 +72,9 @@ class ClientArchiveTest {
                 SKEP_JAVA_OPTIONS=@windows skep up
                 """);
 
-        assertThat(result.err()).endsWith("install the Skep package on Linux\r\n");
+        assertThat(result.err())
+                .endsWith(
+                        "install the Skep package on Linux. For a Compose project, use skep stack deploy or skep stack rm\r\n");
     }
 
     @Test

@@ -17,6 +17,7 @@
     <module>base/wire</module>
     <module>base/engine-wire</module>
     <module>base/common</module>
+    <module>base/api-types</module>
     <module>base/linux</module>
     <module>base/certs</module>
     <module>base/http</module>
@@ -132,6 +133,11 @@
       <dependency>
         <groupId>io.skep</groupId>
         <artifactId>certs</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>api-types</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -23,6 +23,10 @@
     </dependency>
     <dependency>
       <groupId>io.skep</groupId>
+      <artifactId>api-types</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
       <artifactId>store</artifactId>
     </dependency>
     <dependency>

@@ -1,11 +1,14 @@
 package io.skep.http;
 
+import io.skep.apitypes.ErrorResponse;
+import io.skep.apitypes.RouteCall;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +50,21 @@ public class ApiClient implements AutoCloseable {
         this.decoder = decoder;
     }
 
+    /** Calls one of Skep's own endpoints. */
+    public <R> R call(RouteCall<?, ?, R> call) throws IOException {
+        return call.route().response().read(json(call));
+    }
+
+    /** Calls an endpoint with a request that has a timeout, registry credentials or raw bytes. */
+    public <R> R call(RouteCall<?, ?, R> call, UnaryOperator<ApiRequest> options) throws IOException {
+        return call.route().response().read(send(options.apply(ApiRequest.of(call))));
+    }
+
+    /** Returns the response as the daemon sent it, so that {@code --format json} keeps the fields of a newer daemon. */
+    public JsonView json(RouteCall<?, ?, ?> call) throws IOException {
+        return send(ApiRequest.of(call));
+    }
+
     public JsonView get(String path) throws IOException {
         return send(ApiRequest.get(path));
     }
@@ -57,6 +75,12 @@ public class ApiClient implements AutoCloseable {
 
     public List<JsonView> list(String path) throws IOException {
         return get(path).list();
+    }
+
+    /** Returns null if the object does not exist, or if an older daemon lacks the endpoint. */
+    public <R> @Nullable R find(RouteCall<?, ?, R> call) throws IOException {
+        JsonView found = sendUnlessMissing(ApiRequest.of(call));
+        return found == null ? null : call.route().response().read(found);
     }
 
     /** Returns an object, or an empty view if it does not exist. */
@@ -131,9 +155,16 @@ public class ApiClient implements AutoCloseable {
             idleSinceNanos = System.nanoTime();
         }
         if (exchange.status() >= 300) {
-            throw decoder.error(request, exchange.status(), body);
+            throw error(request, exchange.status(), body);
         }
         return body;
+    }
+
+    private ApiStatusException error(ApiRequest request, int status, byte[] body) {
+        return new ApiStatusException(
+                status,
+                ErrorResponse.parse(body).codeFor(status),
+                String.valueOf(decoder.error(request, status, body).getMessage()));
     }
 
     /** Hands over the idle connection, or else a new one, for a final stream. The caller closes it. */
@@ -161,7 +192,7 @@ public class ApiClient implements AutoCloseable {
     public ApiExchange stream(EngineConnection connection, ApiRequest request) throws IOException {
         ApiExchange exchange = request.sendOn(connection);
         if (exchange.status() >= 300) {
-            throw decoder.error(request, exchange.status(), exchange.readBody(limits.responseBytesMax()));
+            throw error(request, exchange.status(), exchange.readBody(limits.responseBytesMax()));
         }
         return exchange;
     }

@@ -8,7 +8,9 @@ import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
-import java.net.URLEncoder;
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.json.JsonEncoder;
+import io.skep.apitypes.json.QueryParameters;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
@@ -32,6 +34,11 @@ public record ApiRequest(
     /** Creates a request without a body. */
     public static ApiRequest of(String method, String path) {
         return new ApiRequest(method, path, "", ByteBuffer.allocate(0), "", null);
+    }
+
+    public static ApiRequest of(RouteCall<?, ?, ?> call) {
+        ApiRequest request = of(call.route().method(), call.uri());
+        return call.body() instanceof Record body ? request.withJson(JsonEncoder.object(body)) : request;
     }
 
     public static ApiRequest get(String path) {
@@ -65,7 +72,7 @@ public record ApiRequest(
 
     /** Percent-encodes a path segment or a query value. */
     public static String encode(String text) {
-        return URLEncoder.encode(text, UTF_8).replace("+", "%20");
+        return QueryParameters.encode(text);
     }
 
     /** Returns the query string that filters a listing, with its question mark. */

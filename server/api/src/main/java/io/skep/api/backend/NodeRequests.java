@@ -1,8 +1,11 @@
 package io.skep.api.backend;
 
 import com.google.protobuf.ByteString;
+import io.skep.api.http.JsonOut;
+import io.skep.apitypes.RouteCall;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
@@ -33,6 +36,21 @@ public final class NodeRequests {
     }
 
     private NodeRequests() {}
+
+    /** Calls a route of a node. It has no timeout; interrupt the thread to cancel it. */
+    public static <R> R call(ClusterAccess cluster, Node node, RouteCall<?, ?, R> call)
+            throws IOException, InterruptedException {
+        Object body = call.body();
+        ByteString response = send(
+                cluster,
+                node,
+                call.route().method(),
+                call.uri(),
+                body == null ? ByteString.EMPTY : ByteString.copyFrom(JsonOut.of(body)));
+        return call.route()
+                .response()
+                .read(response.isEmpty() ? JsonView.EMPTY : JsonView.read(response.toByteArray()));
+    }
 
     /** Returns the body of a successful response. It has no timeout; interrupt the thread to cancel it. */
     public static ByteString send(ClusterAccess cluster, Node node, String method, String uri, ByteString body)

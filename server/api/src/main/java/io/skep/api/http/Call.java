@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.skep.apitypes.json.QueryParameters;
 import io.skep.common.ApiVersion;
 import java.io.InputStream;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +30,7 @@ public record Call(
         HttpHeaders headers,
         ByteString body,
         InputStream input) {
-    private static final Set<String> NO = Set.of("", "0", "no", "false", "none");
+
     private static final Set<String> STRICT_YES = Set.of("1", "t", "T", "TRUE", "true", "True");
     private static final Set<String> STRICT_NO = Set.of("0", "f", "F", "FALSE", "false", "False");
 
@@ -58,7 +58,7 @@ public record Call(
 
     /** Parses a boolean query parameter leniently: any value but the known false ones is true. */
     public boolean flag(String name) {
-        return !NO.contains(query(name).trim().toLowerCase(Locale.ROOT));
+        return QueryParameters.isTrue(query(name));
     }
 
     /** Parses a boolean query parameter strictly. An absent one is false. */

@@ -2,10 +2,12 @@ package io.skep.api.http;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -39,6 +41,11 @@ public final class JsonIn {
     public static JsonIn parse(byte[] text) {
         Object tree = parseTree(text);
         return new JsonIn("", asObject("", tree));
+    }
+
+    /** Reads one of Docker's objects from a field of an API record. The path names it in errors. */
+    public static JsonIn of(String path, JsonView document) {
+        return new JsonIn(path, asObject(path, document.value()));
     }
 
     /**
@@ -80,15 +87,11 @@ public final class JsonIn {
     }
 
     public static ApiException mismatch(String path, Object value, String wanted) {
-        String kind = switch (value) {
-            case Map<?, ?> map -> "object";
-            case List<?> list -> "array";
-            case String string -> "string";
-            case BigDecimal number -> "number";
-            default -> "bool";
-        };
-        String where = path.isEmpty() ? "the request body" : "field " + path;
-        return new ApiException(400, "invalid JSON: " + where + " is of type " + kind + ", not " + wanted);
+        return invalid(JsonMismatchException.wrongType(path, value, wanted));
+    }
+
+    static ApiException invalid(JsonMismatchException cause) {
+        return new ApiException(400, String.valueOf(cause.getMessage()));
     }
 
     private String pathOf(String name) {
@@ -129,43 +132,30 @@ public final class JsonIn {
 
     /** Returns a signed 64 bit number, 0 when absent. */
     public long number(String name) {
-        return integer(name, BigInteger.valueOf(Long.MIN_VALUE), BigInteger.valueOf(Long.MAX_VALUE));
+        return integer(name, Long.SIZE, false);
     }
 
     /** Returns the bits of an unsigned 64 bit number, 0 when absent. */
     public long unsigned(String name) {
-        return integer(name, BigInteger.ZERO, BigInteger.TWO.pow(64).subtract(BigInteger.ONE));
+        return integer(name, Long.SIZE, true);
     }
 
     /** Returns the bits of an unsigned 32 bit number, 0 when absent. */
     public int unsigned32(String name) {
-        return (int) integer(name, BigInteger.ZERO, BigInteger.TWO.pow(32).subtract(BigInteger.ONE));
+        return (int) integer(name, Integer.SIZE, true);
     }
 
     public int number32(String name) {
-        return (int) integer(name, BigInteger.valueOf(Integer.MIN_VALUE), BigInteger.valueOf(Integer.MAX_VALUE));
+        return (int) integer(name, Integer.SIZE, false);
     }
 
-    private long integer(String name, BigInteger least, BigInteger most) {
+    private long integer(String name, int bits, boolean unsigned) {
         Object value = fields.get(name);
-        if (value == null) {
-            return 0;
+        try {
+            return value == null ? 0 : JsonDecoder.integer(value, pathOf(name), bits, unsigned);
+        } catch (JsonMismatchException e) {
+            throw invalid(e);
         }
-        if (!(value instanceof BigDecimal decimal)) {
-            throw mismatch(pathOf(name), value, "number");
-        }
-        // Reject huge exponents, which would expand to that many digits.
-        if ((decimal.scale() > 0 && decimal.stripTrailingZeros().scale() > 0) || decimal.scale() < -20) {
-            throw new ApiException(400, "invalid JSON: field " + pathOf(name) + " is not an integer in range");
-        }
-        BigInteger integer = decimal.toBigInteger();
-        if (integer.compareTo(least) < 0 || integer.compareTo(most) > 0) {
-            throw new ApiException(
-                    400,
-                    "invalid JSON: field " + pathOf(name) + " is out of range (" + integer + "); expected " + least
-                            + " to " + most);
-        }
-        return integer.longValue();
     }
 
     public float ratio(String name) {

@@ -5,6 +5,8 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
 import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
+import io.skep.apitypes.json.JsonEncoder;
+import io.skep.common.JsonView;
 import io.skep.common.Times;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 public final class JsonOut {
     private static final JsonStream STREAM =
             JsonStream.builder().serializeNulls(true).serializeEmpty(true).build();
-    private static final String ZERO_TIME = "0001-01-01T00:00:00Z";
 
     private final BytesJsonWriter writer = STREAM.bufferedWriterAsBytes();
 
@@ -39,6 +40,18 @@ public final class JsonOut {
         fields.accept(out);
         out.writer.endObject();
         return out.writer.result();
+    }
+
+    /** Serializes a record of the API, or a list of them. */
+    public static byte[] of(Object value) {
+        JsonOut out = new JsonOut();
+        out.value(JsonEncoder.tree(value));
+        return out.writer.result();
+    }
+
+    /** Returns one of Docker's objects, for a field of an API record. */
+    public static JsonView document(Consumer<JsonOut> fields) {
+        return new JsonView(JsonIn.parseTree(object(fields)));
     }
 
     /** Serializes an array of objects; an empty one is {@code []}. */
@@ -280,6 +293,6 @@ public final class JsonOut {
 
     /** Returns the time as Go prints it: RFC 3339 in UTC with as many digits of the second as needed. */
     public static String timeText(Timestamp value) {
-        return value.getSeconds() == 0 && value.getNanos() == 0 ? ZERO_TIME : Times.format(Times.of(value));
+        return value.getSeconds() == 0 && value.getNanos() == 0 ? JsonEncoder.ZERO_TIME : Times.format(Times.of(value));
     }
 }

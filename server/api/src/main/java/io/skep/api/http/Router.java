@@ -3,6 +3,7 @@ package io.skep.api.http;
 import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.skep.apitypes.ApiRoute;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
 import io.skep.control.model.CommandException;
@@ -70,6 +71,22 @@ public final class Router {
      */
     public void add(String method, String pattern, Endpoint endpoint) {
         add(method, pattern, endpoint, InputMode.WHOLE);
+    }
+
+    /** Handles the requests of an {@link ApiRoute}, and returns a {@code T}. */
+    @FunctionalInterface
+    public interface TypedEndpoint<Q, B, R, T> {
+        T handle(TypedCall<Q, B, R> call) throws Exception;
+    }
+
+    /** Adds an endpoint that returns its route's response. */
+    public <Q, B, R> void add(ApiRoute<Q, B, R> route, TypedEndpoint<Q, B, R, R> endpoint) {
+        add(route, InputMode.WHOLE, call -> call.reply(endpoint.handle(call)));
+    }
+
+    /** Adds an endpoint that streams, forwards, or chooses its status. */
+    public <Q, B, R> void add(ApiRoute<Q, B, R> route, InputMode input, TypedEndpoint<Q, B, R, Reply> endpoint) {
+        add(route.method(), route.pattern(), call -> endpoint.handle(new TypedCall<>(route, call)), input);
     }
 
     /** Adds an endpoint that streams its request body, without a size limit. */

@@ -1,9 +1,9 @@
 package io.skep.api.system;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.cluster.ClusterFeatures;
+import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
@@ -23,10 +23,7 @@ public final class FeatureEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/features", _ -> {
-            int level = level(new ClusterProvider(node).cluster());
-            return Reply.json(JsonOut.object(out -> out.number("Level", level)));
-        });
+        router.add(ClusterRoutes.FEATURES, _ -> new ClusterFeatures(level(new ClusterProvider(node).cluster())));
     }
 
     private int level(ClusterAccess cluster) {

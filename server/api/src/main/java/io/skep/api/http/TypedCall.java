@@ -1,0 +1,53 @@
+package io.skep.api.http;
+
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.Payload;
+import io.skep.apitypes.json.JsonMismatchException;
+import io.skep.apitypes.json.QueryParameters;
+import io.skep.common.JsonView;
+import java.util.Arrays;
+
+/** A request to an {@link ApiRoute}, with its query, body and response as the route's types. */
+public record TypedCall<Q, B, R>(ApiRoute<Q, B, R> route, Call raw) {
+    public String path(String name) {
+        return raw.path(name);
+    }
+
+    public Q query() {
+        return QueryParameters.parse(route.query(), raw.query());
+    }
+
+    /** Parses the body; an empty one is an empty object. */
+    public B body() {
+        return read(raw.json());
+    }
+
+    /** Parses the body of another node's request, which has no content type. */
+    public B bodyFromNode() {
+        return read(JsonIn.parse(raw.body().toByteArray()));
+    }
+
+    private B read(JsonIn json) {
+        try {
+            return route.request().read(new JsonView(json.fields()));
+        } catch (JsonMismatchException e) {
+            throw JsonIn.invalid(e);
+        }
+    }
+
+    /** Responds with the route's usual status. */
+    public Reply reply(R response) {
+        int status = route.statuses().getFirst();
+        return route.response().form() == Payload.Form.ABSENT
+                ? Reply.empty(status)
+                : Reply.json(status, JsonOut.of(response));
+    }
+
+    /** Serializes one line of a streamed response, with its newline. */
+    public byte[] line(R item) {
+        byte[] json = JsonOut.of(item);
+        byte[] line = Arrays.copyOf(json, json.length + 1);
+        line[json.length] = '\n';
+        return line;
+    }
+}

@@ -15,6 +15,7 @@ import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.MemoryProjectFiles;
+import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.spec.BindOptions;
 import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.RelativeBinds;
@@ -76,7 +77,7 @@ public record PastedStack(
             DeployOptions options = new DeployOptions(prune, DeployOptions.Resolve.ALWAYS, RegistryLogins.NONE);
             StackPlan plan = new StackPlanner(api, stack, options, diagnostics).plan(Map.of());
             if (apply) {
-                new StackDeployer(api, _ -> {}).apply(plan);
+                new StackDeployer(api, new ClientSideEngine(api, _ -> {}), _ -> {}).apply(plan);
             }
             return new StackDiff(plan.changes(), diagnostics.all());
         }

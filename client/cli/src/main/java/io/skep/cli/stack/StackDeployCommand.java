@@ -8,6 +8,7 @@ import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.file.ComposeProject;
+import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.util.Map;
@@ -79,7 +80,8 @@ final class StackDeployCommand implements Callable<Integer> {
             StackDeployer.Waiting waiting = new StackDeployer.Waiting(
                     detach, !noRollback, wait.timeout(), terminal.clock(), wait.progress(output));
             try {
-                new StackDeployer(api, output::print).deploy(plan, new StackDeployer.Submission(safe, "", ""), waiting);
+                new StackDeployer(api, new ClientSideEngine(api, output::print), output::print)
+                        .deploy(plan, new StackDeployer.Submission(safe, "", ""), waiting);
             } catch (SafeUpdateFailedException e) {
                 throw output.explain(e);
             } catch (DeployFailedException e) {

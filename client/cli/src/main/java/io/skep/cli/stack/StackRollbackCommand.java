@@ -8,6 +8,7 @@ import io.skep.compose.deploy.RegistryLogins;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackRollback;
+import io.skep.compose.legacy.ClientSideEngine;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -83,7 +84,8 @@ final class StackRollbackCommand implements Callable<Integer> {
         try (StackApi api = target.connect()) {
             StackDeployer.Waiting waiting =
                     new StackDeployer.Waiting(detach, true, wait.timeout(), terminal.clock(), wait.progress(output));
-            StackRollback rollback = new StackRollback(api, stack, waiting, output::print);
+            StackRollback rollback =
+                    new StackRollback(api, new ClientSideEngine(api, output::print), stack, waiting, output::print);
             String done = "Stack " + stack + (detach ? " is being rolled back" : " is rolled back");
             String unchanged = "Stack " + stack + " is already as it was before its last deploy.";
             JsonView active = data || number != null ? JsonView.EMPTY : rollback.active();

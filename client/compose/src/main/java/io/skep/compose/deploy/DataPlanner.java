@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /** Compares a stack's secrets and configs with those of the cluster. The manager compares the content. */
-final class DataPlanner {
+public final class DataPlanner {
     private final StackApi api;
     private final String stack;
     private final Diagnostics diagnostics;
@@ -28,7 +28,7 @@ final class DataPlanner {
         this.diagnostics = diagnostics;
     }
 
-    static String path(DataKind kind, String nameOrId) {
+    public static String path(DataKind kind, String nameOrId) {
         return "/" + kind.plural() + "/" + ApiRequest.encode(nameOrId);
     }
 
@@ -65,7 +65,7 @@ final class DataPlanner {
     }
 
     /** Repeats the rotation request, this time updating the services that still use another version. */
-    static void updateOtherServices(
+    public static void updateOtherServices(
             StackApi api, DataKind kind, String name, Map<String, Object> version, Consumer<String> progress)
             throws IOException {
         for (JsonView service :

@@ -34,8 +34,8 @@ public final class DeployFailedException extends IOException {
         this.failures = List.copyOf(failures);
     }
 
-    /** @param reason completes "because"; may be empty */
-    static String stays(String stack, String reason) {
+    /** Says that the changes stay, for a reason that completes "because" and may be empty. */
+    public static String stays(String stack, String reason) {
         return "the changes so far stay" + (reason.isEmpty() ? "" : ", because " + reason) + " (skep stack rollback "
                 + stack + " undoes them)";
     }

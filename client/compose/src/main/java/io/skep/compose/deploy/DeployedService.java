@@ -21,11 +21,11 @@ import java.util.stream.Collectors;
  * @param tasks oldest first
  * @param upToDate the IDs of the tasks that match their service's spec
  */
-record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToDate) {
+public record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToDate) {
     private static final Set<String> ENDED = Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
 
     /** Returns the services of a stack by name. */
-    static Map<String, DeployedService> list(StackApi api, String stack) throws IOException {
+    public static Map<String, DeployedService> list(StackApi api, String stack) throws IOException {
         List<String> label = List.of(StackModel.NAMESPACE + "=" + stack);
         List<JsonView> services = api.list("services", stack);
         Map<String, List<JsonView>> tasks = api.list("tasks", stack).stream()
@@ -47,63 +47,43 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
         return byName;
     }
 
-    /** Returns the IDs of running and terminated tasks, whose state cannot be attributed to a later change. */
-    static Set<String> settledTasks(Map<String, DeployedService> services) {
-        return services.values().stream()
-                .flatMap(service -> service.tasks().stream())
-                .filter(task -> hasEnded(task) || state(task).equals("running"))
-                .map(task -> task.text("ID"))
-                .collect(Collectors.toSet());
-    }
-
-    static String state(JsonView task) {
+    public static String state(JsonView task) {
         return task.text("Status", "State");
     }
 
-    static boolean hasEnded(JsonView task) {
+    public static boolean hasEnded(JsonView task) {
         return ENDED.contains(state(task));
     }
 
-    static boolean hasFailed(JsonView task) {
+    public static boolean hasFailed(JsonView task) {
         return state(task).equals("failed") || state(task).equals("rejected");
     }
 
-    JsonView spec() {
+    public JsonView spec() {
         return service.at("Spec");
     }
 
     /** Returns {@code Replicated}, {@code Global}, {@code ReplicatedJob} or {@code GlobalJob}. */
-    static String mode(JsonView spec) {
+    public static String mode(JsonView spec) {
         return String.join("", spec.fields("Mode").keySet());
     }
 
-    boolean isJob() {
+    public boolean isJob() {
         return mode(spec()).endsWith("Job");
     }
 
-    boolean isScheduled() {
+    public boolean isScheduled() {
         return !spec().text("Labels", SkepLabel.SCHEDULE.key()).isBlank();
     }
 
     /** Returns the state to display for a service without tasks. */
-    String idleState() {
+    public String idleState() {
         if (service.flag("Stopped")) {
             return "stopped";
         }
         boolean suspended =
                 mode(spec()).equals("ReplicatedJob") && spec().number("Mode", "ReplicatedJob", "TotalCompletions") == 0;
         return !isScheduled() ? "no tasks" : suspended ? "suspended" : "scheduled";
-    }
-
-    boolean isRunningJob() {
-        return isJob() && newestTasks().stream().anyMatch(task -> state(task).equals("running"));
-    }
-
-    /** Whether a task is running or, for a job, has completed. */
-    boolean hasWorked() {
-        return isJob()
-                ? newestTasks().stream().anyMatch(task -> state(task).equals("complete"))
-                : tasks.stream().anyMatch(task -> state(task).equals("running"));
     }
 
     /** Whether its health check keeps it from running, or it is restarted after exiting with 0 for lack of a policy. */
@@ -117,7 +97,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
         return !isJob() && (unhealthy || repeats);
     }
 
-    String updateState() {
+    public String updateState() {
         return service.text("UpdateStatus", "State");
     }
 
@@ -126,7 +106,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
     }
 
     /** Returns the newest task of each slot or node, and for a job only those of its last run. */
-    List<JsonView> newestTasks() {
+    public List<JsonView> newestTasks() {
         Map<String, JsonView> newest = new HashMap<>();
         for (JsonView task : tasks) {
             if (!task.text("DesiredState").equals("remove")
@@ -138,7 +118,7 @@ record DeployedService(JsonView service, List<JsonView> tasks, Set<String> upToD
     }
 
     /** Whether a task has failed and the restart policy will not replace it. */
-    boolean hasGivenUp() {
+    public boolean hasGivenUp() {
         JsonView policy = spec().at(SpecEdits.TASK, "RestartPolicy");
         return !isScheduled()
                 && (policy.text("Condition").equals("none") || policy.number("MaxAttempts") > 0)

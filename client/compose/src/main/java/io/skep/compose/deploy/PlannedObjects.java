@@ -1,7 +1,6 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
-import io.skep.compose.deploy.RollbackRecord.DataEntry;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan.DataStep;
 import io.skep.compose.deploy.StackPlan.NetworkStep;
@@ -16,17 +15,22 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /** The networks, secrets and configs of a plan. They are stored before the deployment, whose specs name their IDs. */
-final class PlannedObjects {
+public final class PlannedObjects {
     private final StackApi api;
     private final StackPlan plan;
     private final Consumer<String> progress;
-    private final List<DataEntry> previous = new ArrayList<>();
+    private final List<PreviousVersion> previous = new ArrayList<>();
     private final Map<String, String> dataIds = new HashMap<>();
     /** The API paths of the new objects, by ID. */
     private final Map<String, String> created = new LinkedHashMap<>();
 
-    /** Reads the secrets and configs that are about to change. */
-    PlannedObjects(StackApi api, StackPlan plan, Consumer<String> progress) throws IOException {
+    /** Uploads the plan's files, and reads the secrets and configs that are about to change. */
+    public static PlannedObjects prepare(StackApi api, StackPlan plan, Consumer<String> progress) throws IOException {
+        plan.uploads().send(api, progress);
+        return new PlannedObjects(api, plan, progress);
+    }
+
+    private PlannedObjects(StackApi api, StackPlan plan, Consumer<String> progress) throws IOException {
         this.api = api;
         this.plan = plan;
         this.progress = progress;
@@ -34,12 +38,12 @@ final class PlannedObjects {
             if (step.change().action() == Action.UPDATE) {
                 StackModel.Data data = step.data();
                 JsonView current = api.get(DataPlanner.path(data.kind(), step.id()));
-                previous.add(new DataEntry(data.kind(), data.name(), step.id(), current.texts("Spec", "Labels")));
+                previous.add(new PreviousVersion(data.kind(), data.name(), step.id(), current.texts("Spec", "Labels")));
             }
         }
     }
 
-    List<DataEntry> previous() {
+    public List<PreviousVersion> previous() {
         return previous;
     }
 
@@ -48,7 +52,7 @@ final class PlannedObjects {
     }
 
     /** Stores all objects, or none if one is rejected. */
-    void store() throws IOException {
+    public void store() throws IOException {
         try {
             for (NetworkStep step : plan.networks()) {
                 step.change()
@@ -88,7 +92,7 @@ final class PlannedObjects {
     }
 
     /** Returns a service's spec with the IDs from {@link #store}. */
-    Map<String, Object> spec(ServiceStep step) {
+    public Map<String, Object> spec(ServiceStep step) {
         return SpecEdits.withIds(step.spec(), (kind, name) -> dataIds.getOrDefault(kind + " " + name, ""));
     }
 
@@ -99,7 +103,7 @@ final class PlannedObjects {
      */
     void undo(boolean remove) {
         try {
-            for (DataEntry entry : previous) {
+            for (PreviousVersion entry : previous) {
                 entry.restore(api, plan.name(), progress);
             }
             for (String path : remove ? List.copyOf(created.values()).reversed() : List.<String>of()) {
@@ -112,7 +116,7 @@ final class PlannedObjects {
     }
 
     /** Gives other stacks the new versions of shared secrets and configs, where the leader does not. */
-    void updateOtherStacks() throws IOException {
+    public void updateOtherStacks() throws IOException {
         for (DataStep step : plan.data()) {
             StackModel.Data data = step.data();
             if (step.rotate()) {

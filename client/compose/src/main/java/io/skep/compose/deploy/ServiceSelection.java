@@ -142,7 +142,7 @@ public final class ServiceSelection {
     /**
      * Checks a new stack that is named after one of its services, as in {@code docker compose up db}.
      *
-     * @throws IOException if the project is deployed under its own name; under another one, this only warns
+     * @throws IOException if the stack with the project's own name has that service; for another stack, this only warns
      */
     public static void checkName(StackApi api, ComposeProject project, DeployedStack deployed, Diagnostics diagnostics)
             throws IOException {
@@ -162,7 +162,7 @@ public final class ServiceSelection {
                         .add(service.text("Spec", "Name").substring(stack.length() + 1));
             }
         }
-        if (stacks.containsKey(own)) {
+        if (stacks.getOrDefault(own, Set.of()).contains(key)) {
             throw new IOException(name + " is a service of the stack " + own
                     + ", and as a name it would create a second, complete stack. To deploy only that service, run:"
                     + " skep stack deploy --service " + key + ". For a second stack, omit the name, and set"

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Prints the status of a stack's services as a manager reports it, and collects the evidence of their failures. */
-final class ServiceWaiter {
+public final class ServiceWaiter {
     static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration UNREACHABLE_MAX = Duration.ofSeconds(60);
     private static final Duration LOG_TIMEOUT = Duration.ofSeconds(15);
@@ -28,7 +28,7 @@ final class ServiceWaiter {
 
     /** Describes services as {@code GET /skep/stacks/{name}/progress} does. */
     @FunctionalInterface
-    interface Source {
+    public interface Source {
         JsonView report(List<String> names, String since) throws IOException;
     }
 
@@ -48,7 +48,7 @@ final class ServiceWaiter {
     }
 
     /** The timeout applies to all waits together. */
-    ServiceWaiter(StackApi api, StackDeployer.Waiting waiting, Source source) {
+    public ServiceWaiter(StackApi api, StackDeployer.Waiting waiting, Source source) {
         this.api = api;
         this.waiting = waiting;
         this.source = source;
@@ -90,7 +90,7 @@ final class ServiceWaiter {
     }
 
     /** Waits until the named services are healthy, and returns an empty list, or else those that did not come up. */
-    List<Failure> await(List<String> names) throws IOException, InterruptedException {
+    public List<Failure> await(List<String> names) throws IOException, InterruptedException {
         PollLoop.OutageLimit outage = outageLimit();
         return names.isEmpty()
                 ? List.of()

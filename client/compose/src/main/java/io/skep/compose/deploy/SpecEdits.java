@@ -12,8 +12,8 @@ import java.util.function.Function;
 
 /** Returns changed copies of service specs. */
 public final class SpecEdits {
-    static final String TASK = "TaskTemplate";
-    static final String CONTAINER = "ContainerSpec";
+    public static final String TASK = "TaskTemplate";
+    public static final String CONTAINER = "ContainerSpec";
 
     private SpecEdits() {}
 
@@ -43,7 +43,7 @@ public final class SpecEdits {
     }
 
     /** Returns a copy of a deployed spec with its secret and config IDs replaced. */
-    static Map<String, Object> withReplacedIds(JsonView spec, Map<String, String> ids) {
+    public static Map<String, Object> withReplacedIds(JsonView spec, Map<String, String> ids) {
         Map<String, Object> result = with(spec.fields(), spec.text("Name"), "Name");
         JsonView container = spec.at(TASK, CONTAINER);
         for (DataKind kind : DataKind.values()) {

@@ -28,7 +28,7 @@ public final class StackApi extends ApiClient {
     }
 
     /** Returns the services, tasks, networks, secrets or configs of a stack. */
-    List<JsonView> list(String kind, String stack) throws IOException {
+    public List<JsonView> list(String kind, String stack) throws IOException {
         return list("/" + kind + ApiRequest.filters(Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack))));
     }
 
@@ -44,11 +44,23 @@ public final class StackApi extends ApiClient {
         }
     }
 
-    void requireSafeUpdates(String stack) throws IOException {
+    public void requireSafeUpdates(String stack) throws IOException {
         try {
             var _ = list("/skep/stack-updates?stack=" + ApiRequest.encode(stack));
         } catch (ApiStatusException e) {
             throw isUnsupported(e) ? new IOException("this manager does not support safe updates; upgrade Skep", e) : e;
+        }
+    }
+
+    /** Returns the lowest feature level of the managers; 0 if they are too old to report one. */
+    int featureLevel() throws IOException {
+        try {
+            return (int) get("/skep/features").number("Level");
+        } catch (ApiStatusException e) {
+            if (isUnsupported(e)) {
+                return 0;
+            }
+            throw e;
         }
     }
 
@@ -67,12 +79,12 @@ public final class StackApi extends ApiClient {
                 services.stream().map(service -> service.text("ID")).toList());
     }
 
-    JsonView update(String path, Map<String, ?> spec, String registryAuth) throws IOException {
+    public JsonView update(String path, Map<String, ?> spec, String registryAuth) throws IOException {
         return update(path, "", spec, registryAuth);
     }
 
     /** Retries on version conflicts, because the cluster also changes objects, for example during an earlier update. */
-    JsonView update(String path, String query, Map<String, ?> spec, String registryAuth) throws IOException {
+    public JsonView update(String path, String query, Map<String, ?> spec, String registryAuth) throws IOException {
         for (int attempt = 1; ; attempt++) {
             long version = get(path).number("Version", "Index");
             try {

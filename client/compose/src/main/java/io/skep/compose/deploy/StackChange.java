@@ -28,7 +28,7 @@ public record StackChange(String kind, String name, Action action, List<Field> f
     }
 
     @FunctionalInterface
-    interface Request {
+    public interface Request {
         void send() throws IOException;
     }
 
@@ -38,7 +38,7 @@ public record StackChange(String kind, String name, Action action, List<Field> f
     }
 
     /** Reports and sends the request for this change, unless there is none to make. */
-    void make(Consumer<String> progress, Request request) throws IOException {
+    public void make(Consumer<String> progress, Request request) throws IOException {
         if (action == Action.UNCHANGED) {
             return;
         }

@@ -1,17 +1,11 @@
 package io.skep.compose.deploy;
 
-import static io.skep.compose.deploy.DeployFailedException.stays;
-
 import io.skep.common.JsonView;
-import io.skep.compose.deploy.DeployFailedException.Failure;
-import io.skep.compose.deploy.StackPlan.ServiceStep;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -24,7 +18,10 @@ public final class StackDeployer {
     private static final Duration TIMEOUT_MAX = Duration.ofHours(24);
 
     /** The feature level at which the leader carries out plain deployments too. */
-    private static final int LEVEL = 6;
+    static final int LEADER_LEVEL = 6;
+
+    /** The level at which it takes those of any size, and from an operator of only some services. */
+    private static final int ALL_DEPLOYMENTS_LEVEL = 7;
 
     /**
      * How to follow a deployment.
@@ -50,11 +47,13 @@ public final class StackDeployer {
     public record Submission(boolean safe, String origin, String key) {}
 
     private final StackApi api;
+    private final LegacyEngine legacy;
     private final Consumer<String> progress;
 
     /** Reports each change, and the daemon's warnings, as a line of progress. */
-    public StackDeployer(StackApi api, Consumer<String> progress) {
+    public StackDeployer(StackApi api, LegacyEngine legacy, Consumer<String> progress) {
         this.api = api;
+        this.legacy = legacy;
         this.progress = progress;
     }
 
@@ -97,134 +96,35 @@ public final class StackDeployer {
      */
     public void deploy(StackPlan plan, Submission submission, Waiting waiting)
             throws IOException, InterruptedException {
-        boolean upgraded = isUpgraded(api);
-        boolean changes = !plan.changedServices().isEmpty() || !plan.removals().isEmpty();
-        boolean safe = submission.safe() && changes;
-        if (safe && !upgraded) {
-            api.requireSafeUpdates(plan.name());
+        int level = api.featureLevel();
+        if (level < LEADER_LEVEL) {
+            legacy.deploy(plan, submission, waiting);
+            return;
         }
-        plan.uploads().send(api, progress);
-        PlannedObjects objects = new PlannedObjects(api, plan, progress);
-        DirectDeployer direct = new DirectDeployer(api, plan, objects, progress);
-        if (!upgraded) {
-            direct.saveRecord();
-        }
+        PlannedObjects objects = PlannedObjects.prepare(api, plan, progress);
         objects.store();
-        if (!upgraded && !safe) {
-            direct.deploy(waiting);
-            return;
-        }
-        ServiceWaiter waiter = new ServiceWaiter(api, plan.name(), waiting);
-        if (!changes) {
-            joinDeployment(plan, waiter, waiting);
+        LeaderDeployment deployment = new LeaderDeployment(api, plan, objects, waiting, progress);
+        if (!plan.changesServices()) {
+            deployment.joinActive();
             objects.updateOtherStacks();
-        } else {
-            JsonView update;
-            try {
-                update = api.post(
-                        StackApi.stackPath(plan.name(), "updates"),
-                        request(plan, objects, submission, waiting, upgraded));
-            } catch (ApiStatusException e) {
-                if (!safe && exceedsDeployment(e)) {
-                    progress.accept("WARNING: this client makes the changes itself, and nothing records them: "
-                            + e.getMessage());
-                    direct.deploy(waiting);
-                    return;
-                } else if (e.status() < 500) {
-                    // After any other error, the deployment may be running.
-                    objects.undo(true);
-                }
-                throw e;
-            }
-            follow(new DeploymentWatch(api, update, waiting, progress, plan, waiter), objects, upgraded);
-            if (!upgraded) {
-                RollbackRecord.finish(api, plan.name());
-            }
-            if (!upgraded && !waiting.detach()) {
-                objects.updateOtherStacks();
-            }
-        }
-        // The leader judges only what it has changed.
-        List<Failure> failures = safe || waiting.detach() ? List.of() : waiter.await(plan.serviceNames());
-        if (!failures.isEmpty()) {
-            throw new DeployFailedException("deploy", plan.name(), failures, changes ? stays(plan.name(), "") : "");
-        }
-    }
-
-    private static void follow(DeploymentWatch watch, PlannedObjects objects, boolean upgraded)
-            throws IOException, InterruptedException {
-        try {
-            watch.awaitSubmission();
-        } finally {
-            if (watch.isUndone()) {
-                objects.undo(!upgraded);
-            }
-        }
-    }
-
-    /** The same files resume following a deployment. Other files end it, if it has yet to change their services. */
-    private void joinDeployment(StackPlan plan, ServiceWaiter waiter, Waiting waiting)
-            throws IOException, InterruptedException {
-        String id = waiter.report(plan.serviceNames()).text("Deployment");
-        JsonView update = id.isEmpty() ? JsonView.EMPTY : api.get("/skep/stack-updates/" + id);
-        if (!update.flag("Plain") || !update.text("Phase").matches("starting|reverting")) {
+            deployment.awaitAllServices();
             return;
         }
-        if (update.strings("Pending").stream().anyMatch(plan.serviceNames()::contains)) {
-            api.post(StackApi.stackPath(plan.name(), "cancel?abandon=true"), Map.of());
-        } else if (!waiting.detach()) {
-            progress.accept("Following the deployment in progress");
-            new DeploymentWatch(api, update, waiting, progress, null, waiter).awaitSuccess();
-        }
-    }
-
-    /** A deployment has a size limit, and needs a role for the whole stack. Single services have neither. */
-    private static boolean exceedsDeployment(ApiStatusException e) {
-        String message = String.valueOf(e.getMessage());
-        return e.status() == 413 || message.endsWith("split the stack") || message.contains("is not an operator of");
-    }
-
-    private Map<String, Object> request(
-            StackPlan plan, PlannedObjects objects, Submission submission, Waiting waiting, boolean upgraded)
-            throws IOException {
-        Map<String, Object> request = new HashMap<>(Map.of(
-                "Origin", submission.origin(),
-                "Key", submission.key(),
-                "TimeoutSeconds", waiting.timeoutSeconds(),
-                "RemoveServices",
-                        plan.removals().stream().map(StackChange::name).toList(),
-                "Services",
-                        plan.changedServices().stream()
-                                .map(step -> Map.of("Spec", objects.spec(step), "RegistryAuth", step.registryAuth()))
-                                .toList()));
-        if (upgraded) {
-            request.put(
-                    "Objects",
-                    Map.of("Created", objects.createdIds(), "Replaced", RollbackRecord.ids(api, plan.name())));
-        }
-        if (!submission.safe()) {
-            request.put("Plain", true);
-            request.put("Detached", waiting.detach());
-            request.put("KeepFailed", !waiting.rollback());
-            request.put(
-                    "KeepFailedServices",
-                    plan.changedServices().stream()
-                            .filter(ServiceStep::keepsFailedUpdate)
-                            .map(ServiceStep::name)
-                            .toList());
-        }
-        return request;
-    }
-
-    /** Returns whether all managers can carry out plain deployments. */
-    static boolean isUpgraded(StackApi api) throws IOException {
+        JsonView update;
         try {
-            return api.get("/skep/features").number("Level") >= LEVEL;
+            update = deployment.submit(
+                    submission, Map.of("Created", objects.createdIds(), "Replaced", legacy.recordIds(plan.name())));
         } catch (ApiStatusException e) {
-            if (StackApi.isUnsupported(e)) {
-                return false;
+            if (level < ALL_DEPLOYMENTS_LEVEL
+                    && !submission.safe()
+                    && legacy.deployRejected(plan, objects, waiting, e)) {
+                return;
             }
-            throw e;
+            throw deployment.cleanUpAfter(e);
+        }
+        deployment.follow(update, false);
+        if (!submission.safe()) {
+            deployment.awaitAllServices();
         }
     }
 }

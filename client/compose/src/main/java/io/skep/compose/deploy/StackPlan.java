@@ -40,32 +40,38 @@ public record StackPlan(
             StackModel.Data data, String id, boolean rotate, boolean relabel, boolean adopt, StackChange change) {}
 
     /**
+     * The step for a service.
+     *
      * @param id empty for a new service
      * @param spec complete but for the IDs of secrets and configs
      */
-    record ServiceStep(String id, Map<String, Object> spec, String registryAuth, StackChange change) {
-        String name() {
+    public record ServiceStep(String id, Map<String, Object> spec, String registryAuth, StackChange change) {
+        public String name() {
             return change.name();
         }
 
         /** The API shows the default, pause, also for a service whose file has no failure action. */
-        boolean keepsFailedUpdate() {
+        public boolean keepsFailedUpdate() {
             return new JsonView(spec).text("UpdateConfig", "FailureAction").matches("pause|continue");
         }
     }
 
-    List<String> serviceNames() {
+    public List<String> serviceNames() {
         return services.stream().map(ServiceStep::name).toList();
     }
 
-    List<ServiceStep> changedServices() {
+    public List<ServiceStep> changedServices() {
         return services.stream()
                 .filter(step -> step.change().action() != StackChange.Action.UNCHANGED)
                 .toList();
     }
 
+    public boolean changesServices() {
+        return !changedServices().isEmpty() || !removals.isEmpty();
+    }
+
     /** Reports a manager's warnings about a service, except those that planning has shown. */
-    void reportWarnings(List<String> warnings, Consumer<String> progress) {
+    public void reportWarnings(List<String> warnings, Consumer<String> progress) {
         warnings.stream()
                 .filter(warning -> leftData.stream().noneMatch(shown -> warning.startsWith(shown.subject())))
                 .forEach(warning -> progress.accept("WARNING: " + warning));

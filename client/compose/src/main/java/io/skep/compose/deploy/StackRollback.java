@@ -2,7 +2,6 @@ package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
-import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.time.Instant;
@@ -16,12 +15,15 @@ import org.jspecify.annotations.Nullable;
 /** Asks the leader to undo a deployment of a stack, and follows that. */
 public final class StackRollback {
     private final StackApi api;
+    private final LegacyEngine legacy;
     private final String stack;
     private final StackDeployer.Waiting waiting;
     private final Consumer<String> progress;
 
-    public StackRollback(StackApi api, String stack, StackDeployer.Waiting waiting, Consumer<String> progress) {
+    public StackRollback(
+            StackApi api, LegacyEngine legacy, String stack, StackDeployer.Waiting waiting, Consumer<String> progress) {
         this.api = api;
+        this.legacy = legacy;
         this.stack = stack;
         this.waiting = waiting;
         this.progress = progress;
@@ -63,8 +65,7 @@ public final class StackRollback {
 
     /** Returns whether the history decides what the last deployment was, and not the record of an earlier release. */
     public boolean followsHistory(boolean data) throws IOException {
-        return StackDeployer.isUpgraded(api)
-                && (data || RollbackRecord.read(api, stack).isEmpty());
+        return api.featureLevel() >= StackDeployer.LEADER_LEVEL && (data || !legacy.hasRecord(stack));
     }
 
     /**
@@ -93,7 +94,7 @@ public final class StackRollback {
         }
         if (update.has("ID")) {
             // That record describes a deployment that is no longer the last.
-            RollbackRecord.clear(api, stack);
+            legacy.deleteRecord(stack);
         }
         return update;
     }
@@ -110,29 +111,14 @@ public final class StackRollback {
     }
 
     private static IOException explained(StackApi api, ApiStatusException e) throws IOException {
-        return StackApi.isUnsupported(e) && !StackDeployer.isUpgraded(api)
+        return StackApi.isUnsupported(e) && api.featureLevel() < StackDeployer.LEADER_LEVEL
                 ? new IOException("this manager keeps no history of deployments; upgrade Skep on all managers", e)
                 : e;
     }
 
     /** Undoes the last deployment by its record, and returns false if the stack is already as it was before that. */
     public boolean undoLast(RegistryLogins logins) throws IOException, InterruptedException {
-        RollbackRecord record = RollbackRecord.read(api, stack);
-        if (record.isEmpty()) {
-            throw new IOException(
-                    api.list("services", stack).isEmpty()
-                            ? "stack " + stack + " not found; see skep stack ls"
-                            : "stack " + stack + " has no previous deploy: skep stack deploy has not updated it yet;"
-                                    + " for one service, use skep service rollback");
-        }
-        RecordedRollback rollback = new RecordedRollback(api, stack, logins, progress);
-        boolean changed = rollback.undo(record);
-        RollbackRecord.finish(api, stack);
-        List<Failure> failures = rollback.await(waiting);
-        if (!failures.isEmpty()) {
-            throw new DeployFailedException("roll back", stack, failures, "the previous specs are restored");
-        }
-        return changed;
+        return legacy.rollBack(stack, logins, waiting);
     }
 
     /** Restores the specs and data from before the last safe update, as managers without a history do. */
@@ -145,7 +131,7 @@ public final class StackRollback {
                                 .text("StartedAt"))
                         .truncatedTo(ChronoUnit.SECONDS));
         // That record may describe a later version, which must not meet the restored data.
-        RollbackRecord.clear(api, stack);
+        legacy.deleteRecord(stack);
         var _ = await(update);
     }
 

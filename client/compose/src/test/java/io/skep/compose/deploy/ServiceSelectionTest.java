@@ -102,7 +102,7 @@ class ServiceSelectionTest {
     @ParameterizedTest
     @CsvSource({"db, db", "shop_db, db", "debug, debug"})
     void rejectsAServiceOfTheDeployedProjectAsTheNameOfANewStack(String name, String key) throws Exception {
-        clusterHas("shop", "db", "web");
+        clusterHas("shop", "db", "web", "debug");
 
         assertThatThrownBy(() -> checkName(name, Map.of(), ""))
                 .hasMessage(name + " is a service of the stack shop, and as a name it would create a second, complete"
@@ -116,6 +116,15 @@ class ServiceSelectionTest {
 
         assertThatThrownBy(() -> checkName("db", Map.of("COMPOSE_PROJECT_NAME", "production"), ""))
                 .hasMessageStartingWith("db is a service of the stack production");
+    }
+
+    @Test
+    void acceptsTheNameOfAServiceThatTheDeployedProjectLacks() throws Exception {
+        clusterHas("shop", "proxy", "web");
+
+        checkName("db", Map.of(), "");
+
+        assertThat(diagnostics.all()).isEmpty();
     }
 
     @Test

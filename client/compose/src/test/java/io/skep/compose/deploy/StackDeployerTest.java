@@ -14,6 +14,7 @@ import io.skep.compose.deploy.StackDeployer.Submission;
 import io.skep.compose.deploy.StackDeployer.Waiting;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.TestProjects;
+import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
@@ -27,6 +28,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -42,10 +44,17 @@ class StackDeployerTest {
     private static final String ROTATE = "/skep/secrets/app_key/rotate";
     private static final List<String> CLEANUP = List.of("DELETE /secrets/created", "DELETE /networks/network");
 
+    private static final String LIMITS_OF_0_4 = """
+            400 | invalid update: the old and new specs exceed 4 MiB; split the stack
+            400 | a deployment changes at most 1000 services; split the stack
+            403 | access denied: otto is not an operator of stack app; an administrator can grant that role
+            413 | request body is larger than the limit of 8388608 bytes
+            """;
+
     private final CannedDaemon daemon = new CannedDaemon();
     private final StackApi api = new StackApi(daemon);
     private final List<String> lines = new ArrayList<>();
-    private final StackDeployer deployer = new StackDeployer(api, lines::add);
+    private final StackDeployer deployer = new StackDeployer(api, new ClientSideEngine(api, lines::add), lines::add);
     private boolean safe = true;
     private Instant now = Instant.EPOCH;
     private Duration clockStep = Duration.ZERO;
@@ -68,7 +77,7 @@ class StackDeployerTest {
     }
 
     private StackRollback rollback(boolean detach) {
-        return new StackRollback(api, "app", waiting(detach), lines::add);
+        return new StackRollback(api, new ClientSideEngine(api, lines::add), "app", waiting(detach), lines::add);
     }
 
     /** Prepares a plain deployment, on managers that carry it out. */
@@ -224,15 +233,41 @@ class StackDeployerTest {
                 "[{Name: app_old, Spec: {Name: app_old}}, {Name: app_web}]");
     }
 
-    @Test
-    void aStackThatExceedsADeploymentIsStillDeployed() throws Exception {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = LIMITS_OF_0_4)
+    void theClientMakesTheChangesThatManagersOf04Reject(int status, String message) throws Exception {
         plain("");
-        daemon.respondInTurn(SUBMIT, response(400, "{message: 'the specs exceed 4 MiB; split the stack'}"));
+        daemon.respondInTurn(SUBMIT, response(status, "{message: '" + message + "'}"));
         daemon.respond("/services/create", "{ID: web}");
 
         deploy(true);
 
         assertThat(changesAfterSubmission()).containsExactly("DELETE /services/app_old", "POST /services/create");
+        assertThat(lines).anyMatch(line -> line.startsWith("WARNING: this client makes the changes itself"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = LIMITS_OF_0_4)
+    void aRejectionByCurrentManagersIsFinalWhateverItsText(int status, String message) throws Exception {
+        plain("");
+        daemon.respond("/skep/features", "{Level: 7}");
+        daemon.respondInTurn(SUBMIT, response(status, "{message: '" + message + "'}"));
+
+        assertThatIOException().isThrownBy(() -> deploy(true)).withMessage(message);
+
+        assertThat(changesAfterSubmission()).isEqualTo(CLEANUP);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, split the stack", "false, invalid timeout"})
+    void otherRejectionsByManagersOf04AreFinal(boolean safeUpdate, String message) throws Exception {
+        plain("");
+        safe = safeUpdate;
+        daemon.respondInTurn(SUBMIT, response(400, "{message: " + message + "}"));
+
+        assertThatIOException().isThrownBy(() -> deploy(true)).withMessage(message);
+
+        assertThat(changesAfterSubmission()).isEqualTo(CLEANUP);
     }
 
     @Test

@@ -48,7 +48,7 @@ import java.util.stream.Stream;
 
 /** {@code POST /skep/stacks/check}: runs the requests of a stack's deployment as a dry run. */
 public final class StackCheckEndpoints {
-    private static final int OBJECTS_MAX = 5000;
+    static final int OBJECTS_MAX = 5000;
 
     private final ClusterProvider clusterProvider;
     private final DataChangeCheck dataChanges;

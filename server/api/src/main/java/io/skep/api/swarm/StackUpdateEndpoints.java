@@ -40,7 +40,9 @@ import java.util.stream.Stream;
 /** Starts, undoes and lists the deployments of stacks. */
 public final class StackUpdateEndpoints {
     private static final int SAFE_SERVICES_MAX = 200;
-    private static final int PLAIN_SERVICES_MAX = 1000;
+
+    /** A stack that has passed its dry run is not too large. */
+    private static final int PLAIN_SERVICES_MAX = StackCheckEndpoints.OBJECTS_MAX;
 
     private final ClusterProvider clusterProvider;
     private final VolumeSurveyor surveyor;

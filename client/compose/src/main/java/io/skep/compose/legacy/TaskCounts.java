@@ -1,9 +1,13 @@
-package io.skep.compose.deploy;
+package io.skep.compose.legacy;
 
 import static io.skep.compose.deploy.DeployedService.state;
 
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.compose.deploy.DeployedService;
+import io.skep.compose.deploy.ServiceWaiter;
+import io.skep.compose.deploy.SpecEdits;
+import io.skep.compose.deploy.StackApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Stands in for the progress report of managers that have none, by counting the tasks of services. */
 final class TaskCounts implements ServiceWaiter.Source {
@@ -34,7 +39,16 @@ final class TaskCounts implements ServiceWaiter.Source {
         this.forward = forward;
         this.api = api;
         this.stack = stack;
-        this.settled = new HashSet<>(DeployedService.settledTasks(before));
+        this.settled = settledTasks(before);
+    }
+
+    /** Returns the IDs of running and terminated tasks, whose state cannot be attributed to a later change. */
+    private static Set<String> settledTasks(Map<String, DeployedService> services) {
+        return services.values().stream()
+                .flatMap(service -> service.tasks().stream())
+                .filter(task -> DeployedService.hasEnded(task) || state(task).equals("running"))
+                .map(task -> task.text("ID"))
+                .collect(Collectors.toSet());
     }
 
     @Override

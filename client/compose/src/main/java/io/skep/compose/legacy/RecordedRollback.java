@@ -1,12 +1,19 @@
-package io.skep.compose.deploy;
+package io.skep.compose.legacy;
 
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.common.JsonView;
+import io.skep.compose.deploy.DataPlanner;
 import io.skep.compose.deploy.DeployFailedException.Failure;
-import io.skep.compose.deploy.RollbackRecord.DataEntry;
-import io.skep.compose.deploy.RollbackRecord.ServiceEntry;
+import io.skep.compose.deploy.DeployedService;
+import io.skep.compose.deploy.PreviousVersion;
+import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.ServiceWaiter;
+import io.skep.compose.deploy.SpecEdits;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackDeployer;
+import io.skep.compose.legacy.RollbackRecord.ServiceEntry;
 import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
 import io.skep.http.ApiRequest;
@@ -38,8 +45,8 @@ final class RecordedRollback {
 
     /** Undoes a deploy that has succeeded, and returns whether anything had to change. */
     boolean undo(RollbackRecord record) throws IOException {
-        List<DataEntry> data = new ArrayList<>();
-        for (DataEntry entry : record.data()) {
+        List<PreviousVersion> data = new ArrayList<>();
+        for (PreviousVersion entry : record.data()) {
             if (wasRotatedSince(entry)) {
                 progress.accept("The " + entry.kind().word() + " " + entry.name()
                         + " was rotated after the deploy, and keeps that value");
@@ -48,7 +55,7 @@ final class RecordedRollback {
             }
         }
         boolean changed = restore(new RollbackRecord(record.services(), data));
-        for (DataEntry entry : data) {
+        for (PreviousVersion entry : data) {
             if (isOwn(find(entry.kind(), entry.name()))) {
                 DataPlanner.updateOtherServices(
                         api, entry.kind(), entry.name(), Map.of("RestoreID", entry.id()), progress);
@@ -74,8 +81,8 @@ final class RecordedRollback {
                         ? deployed.containsKey(entry.name())
                         : entry.spec().text("Name").equals(entry.name()) && isOwnSpec(entry.spec()))
                 .toList();
-        List<DataEntry> data = new ArrayList<>();
-        for (DataEntry entry : record.data()) {
+        List<PreviousVersion> data = new ArrayList<>();
+        for (PreviousVersion entry : record.data()) {
             if (isOwn(find(entry.kind(), entry.name()))) {
                 requireVersion(entry);
                 data.add(entry);
@@ -84,7 +91,7 @@ final class RecordedRollback {
         check(services);
 
         boolean changed = false;
-        for (DataEntry entry : data) {
+        for (PreviousVersion entry : data) {
             changed |= entry.restore(api, stack, progress);
         }
         for (ServiceEntry entry : services) {
@@ -102,14 +109,14 @@ final class RecordedRollback {
         return changed;
     }
 
-    private boolean wasRotatedSince(DataEntry entry) throws IOException {
+    private boolean wasRotatedSince(PreviousVersion entry) throws IOException {
         return versions(entry.kind(), entry.name()).stream()
                 .anyMatch(version -> version.flag("Current")
                         && version.flag("Rotated")
                         && !version.text("ID").equals(entry.id()));
     }
 
-    private void requireVersion(DataEntry entry) throws IOException {
+    private void requireVersion(PreviousVersion entry) throws IOException {
         if (!hasVersion(entry.kind(), entry.name(), entry.id())) {
             throw refusal("the previous version of " + entry.kind().word() + " " + entry.name() + " was removed");
         }

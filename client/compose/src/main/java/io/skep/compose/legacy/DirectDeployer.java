@@ -1,14 +1,24 @@
-package io.skep.compose.deploy;
+package io.skep.compose.legacy;
 
 import static io.skep.compose.deploy.DeployFailedException.stays;
+import static io.skep.compose.deploy.DeployedService.state;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployFailedException.Failure;
-import io.skep.compose.deploy.RollbackRecord.ServiceEntry;
+import io.skep.compose.deploy.DeployedService;
+import io.skep.compose.deploy.PlannedObjects;
+import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.ServiceWaiter;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackChange;
+import io.skep.compose.deploy.StackDeployer;
+import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.deploy.StackPlan.ServiceStep;
+import io.skep.compose.legacy.RollbackRecord.ServiceEntry;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
@@ -161,14 +171,26 @@ final class DirectDeployer {
             DeployedService old = before.get(step.name());
             DeployedService current = now.get(step.name());
             if ((failed && step.keepsFailedUpdate())
-                    || (current != null && current.isRunningJob())
+                    || (current != null && isRunningJob(current))
                     || (!failed && old != null && current != null && mayHaveUpgradedData(old, current))) {
                 return false;
             }
             caused |= failed;
-            worked |= old != null && old.hasWorked();
+            worked |= old != null && hasWorked(old);
         }
         return caused && worked;
+    }
+
+    private static boolean isRunningJob(DeployedService service) {
+        return service.isJob()
+                && service.newestTasks().stream().anyMatch(task -> state(task).equals("running"));
+    }
+
+    /** Whether a task is running or, for a job, has completed. */
+    private static boolean hasWorked(DeployedService service) {
+        return service.isJob()
+                ? service.newestTasks().stream().anyMatch(task -> state(task).equals("complete"))
+                : service.tasks().stream().anyMatch(task -> state(task).equals("running"));
     }
 
     private static boolean mayHaveUpgradedData(DeployedService old, DeployedService current) {

@@ -1,4 +1,4 @@
-package io.skep.compose.deploy;
+package io.skep.compose.legacy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,6 +6,9 @@ import io.skep.common.JsonView;
 import io.skep.common.StackRecords;
 import io.skep.common.files.ShippedFiles;
 import io.skep.common.label.SkepLabel;
+import io.skep.compose.deploy.PreviousVersion;
+import io.skep.compose.deploy.SpecEdits;
+import io.skep.compose.deploy.StackApi;
 import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
 import io.skep.http.JsonText;
@@ -17,7 +20,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,36 +29,13 @@ import java.util.stream.Stream;
  * managers before feature level 6, as a config of the stack, whose labels make them keep the files and versions it
  * names.
  */
-record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
+record RollbackRecord(List<ServiceEntry> services, List<PreviousVersion> data) {
     static final RollbackRecord EMPTY = new RollbackRecord(List.of(), List.of());
 
     /** @param spec as the API shows it; empty if the deploy added the service */
     record ServiceEntry(String name, JsonView spec) {
         boolean wasAdded() {
             return spec.value() == null;
-        }
-    }
-
-    /** @param id of the version that was current */
-    record DataEntry(DataKind kind, String name, String id, Map<String, String> labels) {
-        /** Returns whether the version or the labels had to change. Updates no service. */
-        boolean restore(StackApi api, String stack, Consumer<String> progress) throws IOException {
-            JsonView current = api.get(DataPlanner.path(kind, name));
-            boolean otherVersion = !current.text("ID").equals(id);
-            boolean otherLabels =
-                    !current.texts("Spec", "Labels").equals(labels) && stack.equals(labels.get(StackModel.NAMESPACE));
-            if (otherVersion || otherLabels) {
-                progress.accept("Restoring " + kind.word() + " " + name);
-            }
-            if (otherVersion) {
-                DataPlanner.restore(api, kind, name, id);
-            }
-            if (otherLabels) {
-                String path = DataPlanner.path(kind, id);
-                Map<String, Object> spec = SpecEdits.with(api.get(path).fields("Spec"), labels, "Labels");
-                api.update(path, SpecEdits.with(spec, "", "Data"), "");
-            }
-            return otherVersion || otherLabels;
         }
     }
 
@@ -75,10 +54,10 @@ record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
             throw new IOException("access denied: reading config " + config.text("Name") + " needs the operator role");
         }
         JsonView document = JsonView.read(Base64.getDecoder().decode(config.text("Data")));
-        List<DataEntry> data = new ArrayList<>();
+        List<PreviousVersion> data = new ArrayList<>();
         for (DataKind kind : DataKind.values()) {
             for (JsonView entry : document.list(kind.field("s"))) {
-                data.add(new DataEntry(kind, entry.text("Name"), entry.text("ID"), entry.texts("Labels")));
+                data.add(new PreviousVersion(kind, entry.text("Name"), entry.text("ID"), entry.texts("Labels")));
             }
         }
         return new RollbackRecord(
@@ -137,7 +116,7 @@ record RollbackRecord(List<ServiceEntry> services, List<DataEntry> data) {
                         .distinct()
                         .collect(Collectors.joining(",")),
                 SkepLabel.VERSIONS_KEEP.key(),
-                data.stream().map(DataEntry::id).collect(Collectors.joining(","))));
+                data.stream().map(PreviousVersion::id).collect(Collectors.joining(","))));
         labels.values().removeIf(String::isEmpty);
         api.post(
                 "/configs/create",

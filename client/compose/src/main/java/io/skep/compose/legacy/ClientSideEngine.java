@@ -1,0 +1,101 @@
+package io.skep.compose.legacy;
+
+import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.DeployFailedException.Failure;
+import io.skep.compose.deploy.LeaderDeployment;
+import io.skep.compose.deploy.LegacyEngine;
+import io.skep.compose.deploy.PlannedObjects;
+import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackDeployer.Submission;
+import io.skep.compose.deploy.StackDeployer.Waiting;
+import io.skep.compose.deploy.StackPlan;
+import io.skep.http.ApiStatusException;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The {@link LegacyEngine}, on Docker's endpoints and the safe updates of 0.3. */
+public final class ClientSideEngine implements LegacyEngine {
+    private final StackApi api;
+    private final Consumer<String> progress;
+
+    public ClientSideEngine(StackApi api, Consumer<String> progress) {
+        this.api = api;
+        this.progress = progress;
+    }
+
+    @Override
+    public void deploy(StackPlan plan, Submission submission, Waiting waiting)
+            throws IOException, InterruptedException {
+        boolean safe = submission.safe() && plan.changesServices();
+        if (safe) {
+            api.requireSafeUpdates(plan.name());
+        }
+        PlannedObjects objects = PlannedObjects.prepare(api, plan, progress);
+        DirectDeployer direct = new DirectDeployer(api, plan, objects, progress);
+        direct.saveRecord();
+        objects.store();
+        if (!safe) {
+            direct.deploy(waiting);
+            return;
+        }
+        new LeaderDeployment(api, plan, objects, waiting, progress).runWithoutObjects(submission);
+        RollbackRecord.finish(api, plan.name());
+        if (!waiting.detach()) {
+            objects.updateOtherStacks();
+        }
+    }
+
+    @Override
+    public boolean deployRejected(StackPlan plan, PlannedObjects objects, Waiting waiting, ApiStatusException rejection)
+            throws IOException, InterruptedException {
+        // The errors of 0.4 have no codes.
+        String message = String.valueOf(rejection.getMessage());
+        if (rejection.status() != 413
+                && !message.endsWith("split the stack")
+                && !message.contains("is not an operator of")) {
+            return false;
+        }
+        progress.accept("WARNING: this client makes the changes itself, and nothing records them until all managers run"
+                + " Skep 0.5 or later: " + message);
+        new DirectDeployer(api, plan, objects, progress).deploy(waiting);
+        return true;
+    }
+
+    @Override
+    public List<String> recordIds(String stack) throws IOException {
+        return RollbackRecord.ids(api, stack);
+    }
+
+    @Override
+    public boolean hasRecord(String stack) throws IOException {
+        return !RollbackRecord.read(api, stack).isEmpty();
+    }
+
+    @Override
+    public void deleteRecord(String stack) throws IOException {
+        RollbackRecord.clear(api, stack);
+    }
+
+    @Override
+    public boolean rollBack(String stack, RegistryLogins logins, Waiting waiting)
+            throws IOException, InterruptedException {
+        RollbackRecord record = RollbackRecord.read(api, stack);
+        if (record.isEmpty()) {
+            throw new IOException(
+                    api.list("services", stack).isEmpty()
+                            ? "stack " + stack + " not found; see skep stack ls"
+                            : "stack " + stack + " has no previous deploy: skep stack deploy has not updated it yet;"
+                                    + " for one service, use skep service rollback");
+        }
+        RecordedRollback rollback = new RecordedRollback(api, stack, logins, progress);
+        boolean changed = rollback.undo(record);
+        RollbackRecord.finish(api, stack);
+        List<Failure> failures = rollback.await(waiting);
+        if (!failures.isEmpty()) {
+            throw new DeployFailedException("roll back", stack, failures, "the previous specs are restored");
+        }
+        return changed;
+    }
+}

@@ -17,6 +17,8 @@ public record ApiRoute<Q, B, R>(
         Payload<B> request,
         Payload<R> response,
         List<Integer> statuses) {
+    public static final String PREFIX = "/skep/";
+
     /** Starts a route that takes nothing, and responds with 200 and an empty object. */
     public static ApiRoute<None, None, None> of(String method, String pattern) {
         return new ApiRoute<>(

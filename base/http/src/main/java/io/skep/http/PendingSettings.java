@@ -4,11 +4,13 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.mapping;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.cluster.ClusterRoutes;
+import io.skep.apitypes.cluster.PendingChange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Waits until the nodes have applied a cluster setting that a request has just changed. */
@@ -26,10 +28,15 @@ public final class PendingSettings {
      */
     public static List<String> await(ApiClient api, String setting) {
         try {
-            JsonView response = api.get("/skep/pending/" + setting, TIMEOUT);
+            PendingChange response =
+                    api.call(ClusterRoutes.PENDING.at(setting), request -> request.withTimeout(TIMEOUT));
             return Stream.concat(
-                            byReason(response.list("Pending"), "Node").map(text -> "the change is pending on " + text),
-                            byReason(response.list("Certificates"), "Name")
+                            byReason(response.pending(), PendingChange.Node::reason, PendingChange.Node::node)
+                                    .map(text -> "the change is pending on " + text),
+                            byReason(
+                                            response.certificates(),
+                                            PendingChange.Certificate::reason,
+                                            PendingChange.Certificate::name)
                                     .map(text ->
                                             "a certificate is pending for " + text + "; see \"skep proxy status\""))
                     .toList();
@@ -41,12 +48,9 @@ public final class PendingSettings {
         }
     }
 
-    private static Stream<String> byReason(List<JsonView> pending, String nameField) {
+    private static <T> Stream<String> byReason(List<T> pending, Function<T, String> reason, Function<T, String> name) {
         return pending.stream()
-                .collect(groupingBy(
-                        each -> each.text("Reason"),
-                        LinkedHashMap::new,
-                        mapping(each -> each.text(nameField), joining(", "))))
+                .collect(groupingBy(reason, LinkedHashMap::new, mapping(name, joining(", "))))
                 .entrySet()
                 .stream()
                 .map(each -> each.getValue() + ": " + each.getKey());

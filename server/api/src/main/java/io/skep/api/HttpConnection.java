@@ -33,6 +33,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import io.skep.api.auth.RequestAuthenticator;
+import io.skep.api.http.ErrorMapper;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseStream;
 import io.skep.api.http.Router;
@@ -305,7 +306,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 }
             }
             LOG.debug("{} {} {}", method, request.uri(), reply.status());
-            ByteBuf last = reply instanceof Reply.Buffered whole ? plain(whole) : Unpooled.EMPTY_BUFFER;
+            ByteBuf last = reply instanceof Reply.Buffered whole
+                    ? plain(ErrorMapper.withCode(request.uri(), whole))
+                    : Unpooled.EMPTY_BUFFER;
             channel.writeAndFlush(last).addListener(_ -> closeHijacked(context, taken));
         });
     }
@@ -346,7 +349,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 Reply.error(413, "request body is larger than the limit of " + BODY_BYTES_MAX + " bytes");
     }
 
-    private void send(Channel channel, HttpRequest request, Reply.Buffered reply, boolean keepAlive) {
+    private void send(Channel channel, HttpRequest request, Reply.Buffered result, boolean keepAlive) {
+        Reply.Buffered reply = ErrorMapper.withCode(request.uri(), result);
         FullHttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
                 HttpResponseStatus.valueOf(reply.status()),
@@ -464,7 +468,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends a response immediately and closes the connection. */
-    private void close(ChannelHandlerContext context, Reply.Buffered reply) {
+    private void close(ChannelHandlerContext context, Reply.Buffered result) {
+        Reply.Buffered reply = head == null ? result : ErrorMapper.withCode(head.uri(), result);
         head = null;
         busy = true;
         stopTimer();

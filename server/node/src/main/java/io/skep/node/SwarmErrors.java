@@ -2,6 +2,7 @@ package io.skep.node;
 
 import io.grpc.Status;
 import io.skep.agent.ca.EnrolmentException;
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.RpcErrors;
 import io.skep.control.model.CommandException;
 import io.skep.node.SwarmException.Kind;
@@ -64,6 +65,7 @@ final class SwarmErrors {
     static SwarmException joinTimeout() {
         return new SwarmException(
                 Kind.UNAVAILABLE,
+                ErrorCode.JOIN_PENDING,
                 "Timeout was reached before node joined. The attempt to join the swarm will continue in the background."
                         + " Use the \"docker info\" command to see the current swarm status of your node.");
     }

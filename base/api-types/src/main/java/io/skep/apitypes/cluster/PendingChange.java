@@ -29,6 +29,20 @@ public record PendingChange(List<Node> pending, List<Certificate> certificates) 
 
     /** Why a change is pending. */
     public enum Code {
+        /** The node has not applied the setting yet. */
+        APPLYING,
+        /** The node failed to apply the setting, or the last attempt to get the certificate failed. */
+        FAILED,
+        /** The node is down. */
+        NODE_DOWN,
+        /** The node is not responding. */
+        NODE_UNREACHABLE,
+        /** The node's release cannot confirm a setting. */
+        NODE_TOO_OLD,
+        /** The leader has not issued the certificate yet. */
+        ISSUING,
+        /** The certificate is being ordered from the ACME CA. */
+        ORDERING,
         /** The peer sent no code, or one of a newer release. */
         UNKNOWN
     }

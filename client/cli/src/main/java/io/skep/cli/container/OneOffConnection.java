@@ -1,5 +1,7 @@
 package io.skep.cli.container;
 
+import io.skep.apitypes.service.OneOffReport;
+import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.common.JsonView;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -20,7 +22,7 @@ final class OneOffConnection implements AutoCloseable {
     final CompletableFuture<Void> running = new CompletableFuture<>();
 
     /** Completes with the report that has an {@code ExitCode}, an {@code Error} or both. */
-    final CompletableFuture<JsonView> ended = new CompletableFuture<>();
+    final CompletableFuture<OneOffReport> ended = new CompletableFuture<>();
 
     private final UpgradedConnection connection;
     private final Thread reader;
@@ -51,15 +53,16 @@ final class OneOffConnection implements AutoCloseable {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(connection.input(), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                JsonView report = JsonView.read(line.getBytes(StandardCharsets.UTF_8));
-                if (report.has("Error") || report.has("ExitCode")) {
+                OneOffReport report =
+                        ServiceRoutes.RUN.response().read(JsonView.read(line.getBytes(StandardCharsets.UTF_8)));
+                if (!report.error().isEmpty() || report.exitCode() != null) {
                     ended.complete(report);
-                } else if (report.has("Waiting")) {
-                    notices.accept(report.text("Waiting"));
-                } else if (report.text("State").equals("running")) {
+                } else if (!report.waiting().isEmpty()) {
+                    notices.accept(report.waiting());
+                } else if (report.state().equals("running")) {
                     running.complete(null);
-                } else if (report.has("ContainerID")) {
-                    prepared.complete(report.text("ContainerID"));
+                } else if (!report.containerId().isEmpty()) {
+                    prepared.complete(report.containerId());
                 }
             }
         } catch (IOException e) {

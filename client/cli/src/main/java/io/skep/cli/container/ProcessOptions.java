@@ -1,5 +1,6 @@
 package io.skep.cli.container;
 
+import io.skep.apitypes.service.OneOffRequest;
 import io.skep.cli.command.LocalTerminal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -53,25 +54,59 @@ final class ProcessOptions {
         return noTerminal || Boolean.FALSE.equals(terminal) || !passesInput() ? null : LocalTerminal.find();
     }
 
-    /** Returns the body of a request that creates the process. */
+    /** Returns the body of a request that creates an exec process. */
     Map<String, Object> request(List<String> command, boolean withTerminal, Map<String, String> environment) {
         Map<String, Object> request = new LinkedHashMap<>();
-        request.put("Cmd", command.indexOf("--") == 0 ? command.subList(1, command.size()) : command);
-        request.put(
-                "Env",
-                variables.stream()
-                        .filter(each -> each.contains("=") || environment.containsKey(each))
-                        .map(each -> each.contains("=") ? each : each + "=" + environment.get(each))
-                        .toList());
+        request.put("Cmd", words(command));
+        request.put("Env", variables(environment));
         request.put("User", user);
         request.put("WorkingDir", directory);
         request.put("Tty", withTerminal);
         request.put("AttachStdin", passesInput());
         request.put("AttachStdout", true);
         request.put("AttachStderr", true);
-        if (withTerminal) {
-            LocalTerminal.size().ifPresent(size -> request.put("ConsoleSize", List.of(size.rows(), size.columns())));
+        List<Integer> size = consoleSize(withTerminal);
+        if (!size.isEmpty()) {
+            request.put("ConsoleSize", size);
         }
         return request;
+    }
+
+    OneOffRequest oneOffRequest(
+            List<String> entrypoint,
+            List<String> command,
+            String taskId,
+            boolean withTerminal,
+            Map<String, String> environment) {
+        return new OneOffRequest(
+                words(command),
+                variables(environment),
+                user,
+                directory,
+                withTerminal,
+                passesInput(),
+                consoleSize(withTerminal),
+                false,
+                entrypoint,
+                taskId);
+    }
+
+    private static List<String> words(List<String> command) {
+        return command.indexOf("--") == 0 ? command.subList(1, command.size()) : command;
+    }
+
+    private List<String> variables(Map<String, String> environment) {
+        return variables.stream()
+                .filter(each -> each.contains("=") || environment.containsKey(each))
+                .map(each -> each.contains("=") ? each : each + "=" + environment.get(each))
+                .toList();
+    }
+
+    private static List<Integer> consoleSize(boolean withTerminal) {
+        return withTerminal
+                ? LocalTerminal.size()
+                        .map(size -> List.of(size.rows(), size.columns()))
+                        .orElse(List.of())
+                : List.of();
     }
 }

@@ -1,5 +1,8 @@
 package io.skep.cli.container;
 
+import io.skep.apitypes.service.OneOffReport;
+import io.skep.apitypes.service.OneOffRequest;
+import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.LocalTerminal;
 import io.skep.cli.engine.DaemonClient;
@@ -10,12 +13,12 @@ import io.skep.cli.service.ServiceTarget;
 import io.skep.cli.service.StoppedDependencies;
 import io.skep.common.JsonView;
 import io.skep.compose.file.CommandWords;
+import io.skep.dashboard.UserErrorText;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
@@ -105,20 +108,24 @@ public final class RunCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         rejectUnsupported();
         LocalTerminal terminal = process.terminal();
-        Map<String, Object> request = process.request(command, terminal != null, context.environment());
-        request.put("Entrypoint", entrypointWords());
+        List<String> entrypointWords = entrypointWords();
         daemon.surviveInterrupts();
         try (ApiClient api = daemon.reusingApi()) {
             ServiceResolver resolver = project.resolver(context, api);
             ServiceTarget target = resolver.resolve(name);
-            request.put(
-                    "TaskID",
-                    Objects.requireNonNullElse(target.task(), JsonView.EMPTY).text("ID"));
+            OneOffRequest request = process.oneOffRequest(
+                    entrypointWords,
+                    command,
+                    Objects.requireNonNullElse(target.task(), JsonView.EMPTY).text("ID"),
+                    terminal != null,
+                    context.environment());
             if (!noDependencies) {
                 StoppedDependencies.start(context.withOutputOnError(), api, resolver, target);
             }
             try (OneOffConnection task = new OneOffConnection(
-                    UpgradedConnection.open(api, ApiRequest.post("/skep/services/" + target.name() + "/run", request)),
+                    UpgradedConnection.open(
+                            api,
+                            ApiRequest.of(ServiceRoutes.RUN.at(target.name()).withBody(request))),
                     this::print)) {
                 ProcessSession.await(CompletableFuture.anyOf(task.prepared, task.ended));
                 OptionalInt abandoned = task.ended.isDone() ? OptionalInt.empty() : attach(api, task, terminal);
@@ -136,7 +143,7 @@ public final class RunCommand implements Callable<Integer> {
             var _ = task.running.thenRun(session::resize);
             task.start();
             ProcessSession.await(CompletableFuture.anyOf(output, task.ended));
-            if (task.ended.isDone() && ProcessSession.await(task.ended).has("Error")) {
+            if (task.ended.isDone() && !ProcessSession.await(task.ended).error().isEmpty()) {
                 // The output of a container that has not started, or whose node is lost, has no end.
                 output = output.completeOnTimeout(OptionalInt.empty(), LAST_OUTPUT_SECONDS, TimeUnit.SECONDS);
             }
@@ -144,12 +151,12 @@ public final class RunCommand implements Callable<Integer> {
         }
     }
 
-    private int exitCode(JsonView report) {
-        int code = (int) report.number("ExitCode");
-        if (!report.has("Error")) {
+    private int exitCode(OneOffReport report) {
+        int code = Objects.requireNonNullElse(report.exitCode(), 0);
+        if (report.error().isEmpty()) {
             return code;
         }
-        print(JsonFields.message(report, "Error"));
+        print(JsonFields.printable(UserErrorText.clean(report.error())));
         return Math.max(code, 1);
     }
 

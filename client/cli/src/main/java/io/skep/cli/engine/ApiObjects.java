@@ -1,5 +1,6 @@
 package io.skep.cli.engine;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
@@ -48,7 +49,7 @@ public final class ApiObjects {
                                 change.apply(object))
                         .withRegistryAuth(registryAuth));
             } catch (ApiStatusException e) {
-                if (attempt == ATTEMPTS_MAX || !String.valueOf(e.getMessage()).contains("update out of sequence")) {
+                if (attempt == ATTEMPTS_MAX || e.code() != ErrorCode.VERSION_CONFLICT) {
                     throw e;
                 }
             }

@@ -1,5 +1,7 @@
 package io.skep.cli.engine;
 
+import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.ErrorResponse;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
@@ -33,11 +35,12 @@ public final class DaemonResponses implements ApiClient.Decoder {
                     ? "the daemon requires TLS; use a context, or set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH"
                     : invalidJson(status);
         }
-        if (status == 404 && message.equals("page not found")) {
+        ErrorCode code = ErrorResponse.parse(body).codeFor(status);
+        if (code == ErrorCode.UNKNOWN_ROUTE) {
             message = "the daemon does not support this request: it is not Skep, or an older version";
         }
         return new ApiStatusException(
-                status, message.isEmpty() ? "the daemon responded with status " + status : message);
+                status, code, message.isEmpty() ? "the daemon responded with status " + status : message);
     }
 
     private static String invalidJson(int status) {

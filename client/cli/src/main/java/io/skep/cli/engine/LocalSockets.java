@@ -1,5 +1,6 @@
 package io.skep.cli.engine;
 
+import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.http.ApiExchange;
 import io.skep.http.EngineConnection;
 import io.skep.http.SocketEngineConnection;
@@ -54,7 +55,7 @@ final class LocalSockets {
         try (EngineConnection connection = SocketEngineConnection.open(socket)) {
             return connection.within(
                     PROBE_TIMEOUT,
-                    () -> ApiExchange.send(connection, "GET", "/skep/features", "", new byte[0])
+                    () -> ApiExchange.send(connection, "GET", ClusterRoutes.FEATURES.pattern(), "", new byte[0])
                                     .status()
                             != 404);
         } catch (IOException _) {

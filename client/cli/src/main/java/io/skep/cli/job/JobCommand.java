@@ -1,8 +1,7 @@
 package io.skep.cli.job;
 
+import io.skep.apitypes.job.JobDetails;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -20,7 +19,6 @@ import picocli.CommandLine.Spec;
         footer = "skep job ls",
         mixinStandardHelpOptions = true)
 public final class JobCommand implements Runnable {
-    static final String PATH = "/skep/jobs";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -39,18 +37,18 @@ public final class JobCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    /** Returns the API path of a job. */
-    static String path(String name) throws IOException {
+    /** Returns the name if it can be part of an API path. */
+    static String validName(String name) throws IOException {
         if (name.isEmpty() || name.contains("/")) {
             throw new IOException("invalid job name \"" + name + "\"; see \"skep job ls\"");
         }
-        return PATH + "/" + ApiRequest.encode(name);
+        return name;
     }
 
-    static JsonView findRun(JsonView job, long number) throws IOException {
-        String name = job.text("Name");
-        return job.list("Runs").stream()
-                .filter(run -> run.number("Number") == number)
+    static JobDetails.Run findRun(JobDetails job, long number) throws IOException {
+        String name = job.name();
+        return job.runs().stream()
+                .filter(run -> run.number() == number)
                 .findFirst()
                 .orElseThrow(() -> new IOException(
                         "job " + name + " keeps no run " + number + "; see \"skep job ls " + name + "\""));

@@ -1,5 +1,8 @@
 package io.skep.cli.job;
 
+import io.skep.apitypes.job.JobDetails;
+import io.skep.apitypes.job.JobRoutes;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -53,69 +56,73 @@ final class JobListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView response = daemon.api().get(name == null ? JobCommand.PATH : JobCommand.path(name));
+        JsonView response = daemon.api()
+                .json(name == null ? JobRoutes.LIST.at() : JobRoutes.INSPECT.at(JobCommand.validName(name)));
         if (json || format.isJson()) {
             terminal.printJson(response);
         } else {
 
-            TextTable.lines(name == null ? jobs(response) : runs(response)).forEach(terminal.out()::println);
+            TextTable.lines(
+                            name == null
+                                    ? jobs(JobRoutes.LIST.response().read(response))
+                                    : runs(JobRoutes.INSPECT.response().read(response)))
+                    .forEach(terminal.out()::println);
         }
         return CommandLine.ExitCode.OK;
     }
 
-    private static List<List<String>> jobs(JsonView response) {
+    private static List<List<String>> jobs(JobRoutes.JobList response) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("NAME", "SCHEDULE", "TIME ZONE", "LAST RUN", "STATE", "NEXT RUN"));
-        for (JsonView job : response.list("Jobs")) {
-            JsonView last = job.list("Runs").stream().findFirst().orElse(new JsonView(null));
+        for (JobDetails job : response.jobs()) {
+            JobDetails.Run last = job.runs().isEmpty() ? null : job.runs().getFirst();
             rows.add(List.of(
-                    job.text("Name"),
-                    orNone(job.text("Schedule")),
+                    job.name(),
+                    orNone(job.schedule()),
                     zone(job),
-                    time(job, last.text("StartedAt")),
-                    orNone(last.text("State")),
+                    last == null ? NONE : time(job, last.startedAt()),
+                    last == null ? NONE : JsonEnums.name(last.state()),
                     nextRun(job)));
         }
         return rows;
     }
 
-    private static String nextRun(JsonView job) {
-        if (job.flag("Suspended")) {
+    private static String nextRun(JobDetails job) {
+        if (Boolean.TRUE.equals(job.suspended())) {
             return "suspended";
         }
-        return job.flag("Queued") ? "queued" : time(job, job.text("NextRunAt"));
+        return Boolean.TRUE.equals(job.queued()) ? "queued" : time(job, job.nextRunAt());
     }
 
-    private static List<List<String>> runs(JsonView job) {
+    private static List<List<String>> runs(JobDetails job) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("RUN", "SCHEDULED", "STARTED", "DURATION", "STATE", "SKIPPED", "ERROR"));
-        for (JsonView run : job.list("Runs")) {
+        for (JobDetails.Run run : job.runs()) {
             rows.add(List.of(
-                    Long.toString(run.number("Number")),
-                    time(job, run.text("ScheduledAt")),
-                    time(job, run.text("StartedAt")),
+                    Long.toString(run.number()),
+                    time(job, run.scheduledAt()),
+                    time(job, run.startedAt()),
                     duration(run),
-                    run.text("State"),
-                    Long.toString(run.number("Skipped")),
-                    JsonFields.printable(run.text("Error"))));
+                    JsonEnums.name(run.state()),
+                    Long.toString(run.skipped()),
+                    JsonFields.printable(run.error())));
         }
         return rows;
     }
 
-    private static String zone(JsonView job) {
-        return ZoneId.getAvailableZoneIds().contains(job.text("TimeZone")) ? job.text("TimeZone") : "UTC";
+    private static String zone(JobDetails job) {
+        return job.timeZone() != null && ZoneId.getAvailableZoneIds().contains(job.timeZone()) ? job.timeZone() : "UTC";
     }
 
-    private static String time(JsonView job, String instant) {
-        return instant.isEmpty() ? NONE : TIME.format(Instant.parse(instant).atZone(ZoneId.of(zone(job))));
+    private static String time(JobDetails job, @Nullable Instant instant) {
+        return instant == null ? NONE : TIME.format(instant.atZone(ZoneId.of(zone(job))));
     }
 
-    static String duration(JsonView run) {
-        if (run.text("FinishedAt").isEmpty()) {
+    static String duration(JobDetails.Run run) {
+        if (run.finishedAt() == null) {
             return NONE;
         }
-        return HumanDuration.format(
-                Duration.between(Instant.parse(run.text("StartedAt")), Instant.parse(run.text("FinishedAt"))));
+        return HumanDuration.format(Duration.between(run.startedAt(), run.finishedAt()));
     }
 
     private static String orNone(String text) {

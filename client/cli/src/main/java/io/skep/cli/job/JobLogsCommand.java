@@ -1,9 +1,10 @@
 package io.skep.cli.job;
 
+import io.skep.apitypes.job.JobDetails;
+import io.skep.apitypes.job.JobRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.LogStream;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -47,33 +48,32 @@ final class JobLogsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView job = daemon.api().get(JobCommand.path(name));
-        List<JsonView> runs = job.list("Runs");
+        JobDetails job = daemon.api().call(JobRoutes.INSPECT.at(JobCommand.validName(name)));
+        List<JobDetails.Run> runs = job.runs();
         if (runs.isEmpty()) {
             throw new IOException(
-                    "job " + job.text("Name") + " has not run yet; run it now with \"skep job run " + name + "\"");
+                    "job " + job.name() + " has not run yet; run it now with \"skep job run " + name + "\"");
         }
-        JsonView run = number == null ? runs.getFirst() : JobCommand.findRun(job, number);
+        JobDetails.Run run = number == null ? runs.getFirst() : JobCommand.findRun(job, number);
         if (!print(terminal, daemon, run, timestamps)) {
-            terminal.err()
-                    .println("No task of run " + run.number("Number") + " has started; see \"skep why " + name + "\".");
+            terminal.err().println("No task of run " + run.number() + " has started; see \"skep why " + name + "\".");
         }
         return CommandLine.ExitCode.OK;
     }
 
     /** Prints the logs of a run; returns false if none of its tasks has started. */
-    static boolean print(CommandContext terminal, DaemonClient daemon, JsonView run, boolean timestamps)
+    static boolean print(CommandContext terminal, DaemonClient daemon, JobDetails.Run run, boolean timestamps)
             throws IOException {
-        List<JsonView> started = run.list("Tasks").stream()
-                .filter(task -> !task.text("NodeID").isEmpty() && !NOT_STARTED.contains(task.text("State")))
+        List<JobDetails.RunTask> started = run.tasks().stream()
+                .filter(task -> !task.nodeId().isEmpty() && !NOT_STARTED.contains(task.state()))
                 .toList();
-        for (JsonView task : started) {
+        for (JobDetails.RunTask task : started) {
             if (started.size() > 1) {
-                terminal.err().println("==> " + task.text("Name") + " (" + task.text("State") + ") <==");
+                terminal.err().println("==> " + task.name() + " (" + task.state() + ") <==");
             }
             LogStream.print(
                     daemon,
-                    "/tasks/" + task.text("ID") + "/logs?stdout=1&stderr=1&timestamps=" + timestamps,
+                    "/tasks/" + task.id() + "/logs?stdout=1&stderr=1&timestamps=" + timestamps,
                     terminal.out(),
                     terminal.err());
         }

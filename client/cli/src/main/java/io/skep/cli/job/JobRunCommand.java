@@ -1,12 +1,14 @@
 package io.skep.cli.job;
 
+import io.skep.apitypes.job.JobDetails;
+import io.skep.apitypes.job.JobDetails.RunState;
+import io.skep.apitypes.job.JobRoutes;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -51,30 +53,30 @@ final class JobRunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        String path = JobCommand.path(name);
-        long number =
-                daemon.api().post(path + "/run?replace=" + replace, Map.of()).number("Number");
+        long number = daemon.api()
+                .call(JobRoutes.RUN.at(JobCommand.validName(name)).withQuery(new JobRoutes.RunQuery(replace)))
+                .number();
         String title = "run " + number + " of job " + name;
         (detach ? terminal.out() : terminal.err()).println("Started " + title + ".");
         if (detach) {
             return CommandLine.ExitCode.OK;
         }
-        JsonView run = await(path, number);
+        JobDetails.Run run = await(number);
         JobLogsCommand.print(terminal, daemon, run, false);
-        if (!run.text("State").equals("succeeded")) {
+        if (run.state() != RunState.SUCCEEDED) {
             throw new IOException(
-                    run.text("State").equals("replaced")
+                    run.state() == RunState.REPLACED
                             ? title + " was replaced by a later run"
-                            : title + " " + run.text("State") + ": " + run.text("Error"));
+                            : title + " " + JsonEnums.name(run.state()) + ": " + run.error());
         }
         terminal.err().println("Run " + number + " succeeded in " + JobListCommand.duration(run) + ".");
         return CommandLine.ExitCode.OK;
     }
 
-    private JsonView await(String path, long number) throws IOException, InterruptedException {
+    private JobDetails.Run await(long number) throws IOException, InterruptedException {
         return PollLoop.backingOff(POLL_MIN, POLL_STEPS_MAX).until(polls -> {
-            JsonView run = JobCommand.findRun(daemon.api().get(path), number);
-            if (!run.text("State").equals("running")) {
+            JobDetails.Run run = JobCommand.findRun(daemon.api().call(JobRoutes.INSPECT.at(name)), number);
+            if (run.state() != RunState.RUNNING) {
                 return Optional.of(run);
             }
             if (polls == POLLS_BEFORE_HINT) {

@@ -1,22 +1,25 @@
 package io.skep.cli.secret;
 
+import com.google.protobuf.ByteString;
+import io.skep.apitypes.rotation.RotateRequest;
+import io.skep.apitypes.rotation.RotateResponse;
+import io.skep.apitypes.rotation.RotationRoutes;
+import io.skep.apitypes.rotation.RotationStatus;
+import io.skep.apitypes.rotation.VersionUser;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
+import io.skep.dashboard.UserErrorText;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Base64;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -76,37 +79,38 @@ final class RotateCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         format.requireDryRunForJson(dryRun);
-        String path = SecretCommand.path(kind, name);
-        Map<String, Object> request = new HashMap<>(
-                Map.of("Data", Base64.getEncoder().encodeToString(read(file, standardInput)), "DryRun", dryRun));
-        if (timeout != null) {
-            request.put("Timeout", TimeUnit.NANOSECONDS.convert(timeout));
-        }
-        JsonView response = daemon.api().post(path + "/rotate", request);
+        var call = RotationRoutes.rotate(kind)
+                .at(SecretCommand.validName(kind, name))
+                .withBody(new RotateRequest(
+                        ByteString.copyFrom(read(file, standardInput)),
+                        "",
+                        false,
+                        null,
+                        null,
+                        timeout == null ? null : TimeUnit.NANOSECONDS.convert(timeout),
+                        dryRun));
         if (format.isJson()) {
-            terminal.printJson(response);
+            terminal.printJson(daemon.api().json(call));
             return CommandLine.ExitCode.OK;
         }
+        RotateResponse response = daemon.api().call(call);
 
-        String version = "Version " + JsonFields.text(response, "Version") + " of " + kind + " "
-                + JsonFields.text(response, "Name");
-        boolean changed = response.flag("Changed");
+        String version = "Version " + response.version() + " of " + kind + " " + JsonFields.printable(response.name());
+        boolean changed = response.changed();
         terminal.out()
                 .println(version
                         + (!changed
                                 ? " already has this content."
                                 : dryRun ? " would become current." : " is now current."));
-        List<String> services = response.list("Services").stream()
-                .map(service -> JsonFields.text(service, "Name"))
+        List<String> services = response.services().stream()
+                .map(service -> JsonFields.printable(service.name()))
                 .toList();
         if (!services.isEmpty()) {
             terminal.out().println((dryRun ? "Would update " : "Updating ") + String.join(", ", services) + ".");
         }
-        JsonView rotation = response.at("Rotation");
-        if (!detach
-                && rotation.has()
-                && (!services.isEmpty() || JsonFields.text(rotation, "State").equals("rolling"))) {
-            follow(path + "/versions", rotation);
+        RotationStatus rotation = response.rotation();
+        if (!detach && rotation != null && (!services.isEmpty() || rotation.state() == RotationStatus.State.ROLLING)) {
+            follow(rotation);
         }
         return CommandLine.ExitCode.OK;
     }
@@ -124,31 +128,32 @@ final class RotateCommand implements Callable<Integer> {
         }
     }
 
-    private void follow(String path, JsonView started) throws IOException, InterruptedException {
-        JsonView rotation = started;
+    private void follow(RotationStatus started) throws IOException, InterruptedException {
+        RotationStatus rotation = started;
         PollLoop.OutageLimit outage = terminal.outageLimit("the rotation");
         Set<String> reported = new HashSet<>();
-        while (!JsonFields.text(rotation, "State").equals("rolled-back")) {
-            boolean completed = JsonFields.text(rotation, "State").equals("completed");
-            for (JsonView service : rotation.list("Services")) {
-                if ((completed || JsonFields.text(service, "State").equals("updated"))
-                        && reported.add(JsonFields.text(service, "ID"))) {
-                    terminal.out().println("  " + JsonFields.text(service, "Name") + ": updated");
+        while (rotation.state() != RotationStatus.State.ROLLED_BACK) {
+            boolean completed = rotation.state() == RotationStatus.State.COMPLETED;
+            for (VersionUser service : rotation.services()) {
+                if ((completed || service.state() == VersionUser.State.UPDATED) && reported.add(service.id())) {
+                    terminal.out().println("  " + JsonFields.printable(service.name()) + ": updated");
                 }
             }
             if (completed) {
                 terminal.out().println("Rotated " + kind + " " + name + ".");
                 return;
             }
-            JsonView next = POLL.until(_ -> outage.attempt(() -> daemon.api().get(path)))
-                    .at("Rotation");
-            if (!next.has() || !JsonFields.text(next, "StartedAt").equals(JsonFields.text(started, "StartedAt"))) {
+            RotationStatus next = POLL.until(_ -> outage.attempt(() ->
+                            daemon.api().call(RotationRoutes.versions(kind).at(name))))
+                    .rotation();
+            if (next == null || !next.startedAt().equals(started.startedAt())) {
                 throw new IOException("this rotation has ended and the " + kind + " has changed again; see \"skep "
                         + kind + " versions " + name + "\"");
             }
             rotation = next;
         }
-        throw new IOException("failed to rotate " + kind + " " + name + ": " + JsonFields.message(rotation, "Error")
+        throw new IOException("failed to rotate " + kind + " " + name + ": "
+                + JsonFields.printable(UserErrorText.clean(rotation.error()))
                 + "\nThe previous version is current again, and its services are being rolled back.");
     }
 }

@@ -1,7 +1,6 @@
 package io.skep.cli.secret;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -48,12 +47,12 @@ public final class SecretCommand implements Runnable {
         return parent.addSubcommand(rotate).addSubcommand(versions);
     }
 
-    /** Returns the API path of a secret or config. */
-    static String path(String kind, String name) throws IOException {
+    /** Returns the name if it can be part of an API path. */
+    static String validName(String kind, String name) throws IOException {
         if (name.isEmpty() || name.contains("/")) {
             throw new IOException("invalid " + kind + " name \"" + name + "\"; see \"skep " + kind + " ls\"");
         }
-        return "/skep/" + kind + "s/" + ApiRequest.encode(name);
+        return name;
     }
 
     @Override

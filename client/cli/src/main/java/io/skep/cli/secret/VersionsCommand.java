@@ -1,12 +1,17 @@
 package io.skep.cli.secret;
 
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.rotation.RotationRoutes;
+import io.skep.apitypes.rotation.RotationStatus;
+import io.skep.apitypes.rotation.VersionList;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
+import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -38,31 +43,34 @@ final class VersionsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView response = daemon.api().get(SecretCommand.path(kind, name) + "/versions");
+        var call = RotationRoutes.versions(kind).at(SecretCommand.validName(kind, name));
         if (format.isJson()) {
-            terminal.printJson(response);
+            terminal.printJson(daemon.api().json(call));
             return CommandLine.ExitCode.OK;
         }
+        VersionList response = daemon.api().call(call);
 
         List<List<String>> rows = new ArrayList<>(List.of(List.of("VERSION", "ID", "CREATED", "STATUS", "SERVICES")));
-        for (JsonView version : response.list("Versions")) {
-            List<String> services = version.list("Services").stream()
-                    .map(service -> JsonFields.text(service, "Name"))
+        for (VersionList.Version version : response.versions()) {
+            List<String> services = version.services().stream()
+                    .map(service -> JsonFields.printable(service.name()))
                     .toList();
             rows.add(List.of(
-                    JsonFields.text(version, "Version"),
-                    JsonFields.text(version, "ID"),
-                    JsonFields.text(version, "CreatedAt").replaceAll("\\..*Z$", "Z"),
-                    version.flag("Current") ? "current" : "old",
+                    JsonFields.printable(version.version()),
+                    JsonFields.printable(version.id()),
+                    version.createdAt().truncatedTo(ChronoUnit.SECONDS).toString(),
+                    version.current() ? "current" : "old",
                     services.isEmpty() ? "-" : String.join(",", services)));
         }
         TextTable.lines(rows).forEach(terminal.out()::println);
-        JsonView rotation = response.at("Rotation");
-        if (rotation.has()) {
+        RotationStatus rotation = response.rotation();
+        if (rotation != null) {
             terminal.out()
-                    .println("Rotation to version " + JsonFields.text(rotation, "Version") + ": "
-                            + JsonFields.text(rotation, "State")
-                            + (rotation.has("Error") ? " (" + JsonFields.message(rotation, "Error") + ")" : ""));
+                    .println("Rotation to version " + rotation.version() + ": "
+                            + JsonEnums.name(rotation.state())
+                            + (!rotation.error().isEmpty()
+                                    ? " (" + JsonFields.printable(UserErrorText.clean(rotation.error())) + ")"
+                                    : ""));
         }
         return CommandLine.ExitCode.OK;
     }

@@ -1,5 +1,6 @@
 package io.skep.control.command;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.label.LabelAccess;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.image.ImageUpdatePolicy;
@@ -100,6 +101,7 @@ public final class FeatureGate {
         if (!outdated.isEmpty()) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
+                    ErrorCode.MANAGER_TOO_OLD,
                     feature.name() + " needs feature level " + feature.level() + " on all managers; upgrade Skep on "
                             + String.join(", ", outdated) + ", or demote "
                             + (outdated.size() == 1 ? "that node" : "those nodes"));

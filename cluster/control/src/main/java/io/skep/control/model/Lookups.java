@@ -1,6 +1,7 @@
 package io.skep.control.model;
 
 import com.google.protobuf.Message;
+import io.skep.apitypes.ErrorCode;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -49,7 +50,7 @@ public final class Lookups {
             throw invalidArgument();
         }
         if (kind.meta(stored).getVersion().getIndex() != version.getIndex()) {
-            throw new CommandException(Code.UNKNOWN, "update out of sequence");
+            throw new CommandException(Code.UNKNOWN, ErrorCode.VERSION_CONFLICT, "update out of sequence");
         }
     }
 

@@ -7,6 +7,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
+import io.skep.apitypes.ErrorCode;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.manager.leader.LeaderRuntime.BusyException;
@@ -449,7 +450,7 @@ public final class CommandRouter implements LeadershipListener, AutoCloseable {
     }
 
     public static CommandException noLeader() {
-        return new CommandException(Code.UNAVAILABLE, NO_LEADER);
+        return new CommandException(Code.UNAVAILABLE, ErrorCode.NO_LEADER, NO_LEADER);
     }
 
     public static CommandException stopping() {

@@ -3,6 +3,9 @@ package io.skep.manager.rpc;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.OlderPeerErrors;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.control.model.CommandException;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +19,10 @@ public final class CommandStatuses {
     private static final Metadata.Key<String> REFUSED =
             Metadata.Key.of("skep-refused", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** Empty for a rejection without a specific code; absent from managers before 0.5. */
+    private static final Metadata.Key<String> ERROR_CODE =
+            Metadata.Key.of("skep-error-code", Metadata.ASCII_STRING_MARSHALLER);
+
     private CommandStatuses() {}
 
     /** Returns the status that nodes see. */
@@ -27,6 +34,7 @@ public final class CommandStatuses {
     public static StatusRuntimeException forManager(CommandException refusal) {
         Metadata trailers = new Metadata();
         trailers.put(REFUSED, "1");
+        trailers.put(ERROR_CODE, refusal.errorCode() == null ? "" : JsonEnums.name(refusal.errorCode()));
         return status(refusal).asRuntimeException(trailers);
     }
 
@@ -38,12 +46,16 @@ public final class CommandStatuses {
         }
         Status status = failure.getStatus();
         String text = status.getDescription() == null ? "" : status.getDescription();
+        String sent = trailers.get(ERROR_CODE);
+        ErrorCode errorCode = sent == null
+                ? OlderPeerErrors.codeOf(text)
+                : sent.isEmpty() ? null : JsonEnums.find(ErrorCode.class, sent);
         for (CommandException.Code code : CommandException.Code.values()) {
             if (code.name().equals(status.getCode().name())) {
-                return new CommandException(code, text);
+                return new CommandException(code, errorCode, text);
             }
         }
-        return new CommandException(CommandException.Code.UNKNOWN, text);
+        return new CommandException(CommandException.Code.UNKNOWN, errorCode, text);
     }
 
     private static Status status(CommandException refusal) {

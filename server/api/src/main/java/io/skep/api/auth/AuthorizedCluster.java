@@ -73,7 +73,7 @@ final class AuthorizedCluster implements ClusterAccess {
         try {
             return whole.execute(known);
         } catch (CommandException e) {
-            throw new CommandException(e.code(), redactHidden(e.text()));
+            throw new CommandException(e.code(), e.errorCode(), redactHidden(e.text()));
         }
     }
 
@@ -98,7 +98,7 @@ final class AuthorizedCluster implements ClusterAccess {
                 try {
                     return run.execute(known);
                 } catch (CommandException e) {
-                    throw new CommandException(e.code(), redactHidden(e.text()));
+                    throw new CommandException(e.code(), e.errorCode(), redactHidden(e.text()));
                 }
             }
         };

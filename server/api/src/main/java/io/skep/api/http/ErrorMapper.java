@@ -1,21 +1,38 @@
 package io.skep.api.http;
 
+import com.google.protobuf.ByteString;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.ErrorResponse;
 import io.skep.common.EngineException;
 import io.skep.common.RpcErrors;
 import io.skep.control.model.CommandException;
 import io.skep.node.SwarmException;
 import java.util.Locale;
+import java.util.Objects;
 
 /** Maps command, swarm and engine errors to HTTP statuses and messages. */
 public final class ErrorMapper {
-    private static final String NO_LEADER = "The swarm does not have a leader.";
 
     private ErrorMapper() {}
 
     /** @param path without the API version; only Docker's endpoints have the gRPC prefix in their messages */
     static Reply reply(CommandException refusal, String path) {
-        boolean plain = path.startsWith("/skep/") || path.startsWith("/v2/");
-        return Reply.error(status(refusal.code()), plain ? refusal.text() : text(refusal));
+        boolean plain = path.startsWith(ApiRoute.PREFIX) || path.startsWith("/v2/");
+        return Reply.error(status(refusal.code()), refusal.errorCode(), plain ? refusal.text() : text(refusal));
+    }
+
+    /**
+     * Gives an error of Skep's own endpoints the code of its status, unless it has one. Docker's keep Docker's body.
+     */
+    public static Reply.Buffered withCode(String uri, Reply.Buffered reply) {
+        if (reply.status() < 400 || reply.body().isEmpty() || !Router.isSkepRoute(uri)) {
+            return reply;
+        }
+        ErrorResponse error = ErrorResponse.parse(reply.body().toByteArray());
+        byte[] body = JsonOut.of(new ErrorResponse(
+                error.message(), Objects.requireNonNullElse(error.code(), ErrorCode.ofStatus(reply.status()))));
+        return new Reply.Buffered(reply.status(), "application/json", ByteString.copyFrom(body), reply.headers());
     }
 
     /** Describes an unexpected failure without Java class names. The caller logs the stack trace. */
@@ -64,7 +81,7 @@ public final class ErrorMapper {
             case UNAVAILABLE -> 503;
             case INTERNAL -> 500;
         };
-        return Reply.error(status, String.valueOf(refusal.getMessage()));
+        return Reply.error(status, refusal.errorCode(), String.valueOf(refusal.getMessage()));
     }
 
     static int status(CommandException.Code code) {
@@ -83,7 +100,7 @@ public final class ErrorMapper {
     static String text(CommandException refusal) {
         // Docker reports a missing leader as an error without code.
         CommandException.Code code =
-                refusal.text().startsWith(NO_LEADER) ? CommandException.Code.UNKNOWN : refusal.code();
+                refusal.errorCode() == ErrorCode.NO_LEADER ? CommandException.Code.UNKNOWN : refusal.code();
         return RpcErrors.format(code.name(), refusal.text());
     }
 }

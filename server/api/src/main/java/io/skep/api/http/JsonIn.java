@@ -171,7 +171,10 @@ public final class JsonIn {
 
     /** Returns a duration given in nanoseconds, zero when absent. */
     public Duration duration(String name) {
-        long nanos = number(name);
+        return durationOfNanos(number(name));
+    }
+
+    public static Duration durationOfNanos(long nanos) {
         return Duration.newBuilder()
                 .setSeconds(nanos / 1_000_000_000L)
                 .setNanos((int) (nanos % 1_000_000_000L))

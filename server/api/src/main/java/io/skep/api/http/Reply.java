@@ -2,6 +2,8 @@ package io.skep.api.http;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.ErrorResponse;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -80,6 +82,10 @@ public sealed interface Reply {
     }
 
     static Reply error(int status, String message) {
-        return json(status, JsonOut.object(out -> out.text("message", message)));
+        return error(status, null, message);
+    }
+
+    static Reply error(int status, @Nullable ErrorCode code, String message) {
+        return json(status, JsonOut.of(new ErrorResponse(message, code)));
     }
 }

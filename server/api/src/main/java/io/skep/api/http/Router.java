@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
 import io.skep.control.model.CommandException;
@@ -267,7 +268,7 @@ public final class Router {
             try {
                 version = ApiVersion.parse(named);
             } catch (NumberFormatException e) {
-                return pageNotFound();
+                return pageNotFound(uri);
             }
         }
         if (versioned.matches()) {
@@ -292,7 +293,7 @@ public final class Router {
                 return elsewhere == null ? route.endpoint.handle(call) : elsewhere;
             }
         }
-        return pageNotFound();
+        return pageNotFound(uri);
     }
 
     private static String text(String bytes) {
@@ -315,11 +316,15 @@ public final class Router {
 
     private static Reply toReply(int status, ApiException e) {
         String message = e.getMessage();
-        return Reply.error(status, message == null ? "" : message);
+        return Reply.error(status, e.errorCode(), message == null ? "" : message);
     }
 
-    private static Reply pageNotFound() {
-        return Reply.error(404, "page not found");
+    private static Reply pageNotFound(String uri) {
+        return Reply.error(404, isSkepRoute(uri) ? ErrorCode.UNKNOWN_ROUTE : null, "page not found");
+    }
+
+    static boolean isSkepRoute(String uri) {
+        return withoutVersion(pathOf(uri)).startsWith(ApiRoute.PREFIX);
     }
 
     private static String withoutVersion(String path) {

@@ -27,7 +27,8 @@ public record TypedCall<Q, B, R>(ApiRoute<Q, B, R> route, Call raw) {
         return read(JsonIn.parse(raw.body().toByteArray()));
     }
 
-    private B read(JsonIn json) {
+    /** Reads a body that the endpoint has parsed and adjusted. */
+    public B read(JsonIn json) {
         try {
             return route.request().read(new JsonView(json.fields()));
         } catch (JsonMismatchException e) {

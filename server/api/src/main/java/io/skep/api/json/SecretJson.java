@@ -2,8 +2,10 @@ package io.skep.api.json;
 
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
+import io.skep.common.JsonView;
 import io.skep.wire.Config;
 import io.skep.wire.ConfigSpec;
+import io.skep.wire.Driver;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretSpec;
 
@@ -36,6 +38,10 @@ public final class SecretJson {
         in.ifObject("Driver", driver -> spec.setDriver(CommonJson.driver(driver)));
         in.ifObject("Templating", driver -> spec.setTemplating(CommonJson.driver(driver)));
         return spec.build();
+    }
+
+    public static Driver readTemplating(JsonView driver) {
+        return CommonJson.driver(JsonIn.of("Templating", driver));
     }
 
     public static void write(JsonOut out, Config config) {

@@ -3,10 +3,11 @@ package io.skep.api.swarm;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.json.EnumNames;
+import io.skep.apitypes.job.JobDetails;
+import io.skep.apitypes.job.JobDetails.RunState;
+import io.skep.apitypes.job.JobRoutes;
 import io.skep.common.Times;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.job.HandledTimes;
@@ -22,11 +23,12 @@ import io.skep.wire.JobRun;
 import io.skep.wire.RunJob;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** {@code /skep/jobs}: lists jobs with their runs, and starts runs. A Skep extension. */
 public final class JobEndpoints {
@@ -37,92 +39,95 @@ public final class JobEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/jobs", this::list);
-        router.add("GET", "/skep/jobs/{id}", this::inspect);
-        router.add("POST", "/skep/jobs/{id}/run", this::run);
+        router.add(JobRoutes.LIST, _ -> list());
+        router.add(JobRoutes.INSPECT, call -> inspect(call.path("id")));
+        router.add(JobRoutes.RUN, call -> run(call.path("id"), call.query().replace()));
     }
 
-    private Reply list(Call call) {
+    private JobRoutes.JobList list() {
         ClusterState state = clusterProvider.cluster().read();
         List<Service> jobs = state.services().values().stream()
                 .filter(TaskStates::isJob)
                 .sorted(Comparator.comparing(DisplayFormat::serviceName))
                 .toList();
-        return Reply.json(JsonOut.object(out -> out.array("Jobs", jobs, (each, job) -> write(each, state, job))));
+        return new JobRoutes.JobList(
+                jobs.stream().map(job -> describe(state, job)).toList());
     }
 
-    private Reply inspect(Call call) {
+    private JobDetails inspect(String id) {
         ClusterState state = clusterProvider.cluster().read();
-        Service job = ObjectLookup.find(state, Kind.SERVICE, call.path("id"));
+        Service job = ObjectLookup.find(state, Kind.SERVICE, id);
         if (!TaskStates.isJob(job)) {
             throw new ApiException(
                     400, "service " + DisplayFormat.serviceName(job) + " is not a job; see \"skep job ls\"");
         }
-        return Reply.json(JsonOut.object(out -> write(out, state, job)));
+        return describe(state, job);
     }
 
-    private Reply run(Call call) {
-        Service job = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
+    private JobRoutes.StartedRun run(String id, boolean replace) {
+        Service job = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, id);
         CommandResult result = clusterProvider.execute(command ->
-                command.setRunJob(RunJob.newBuilder().setServiceId(job.getId()).setReplace(call.flag("replace"))));
-        return Reply.json(JsonOut.object(out -> out.number(
-                "Number", result.getService().getJobStatus().getJobIteration().getIndex())));
+                command.setRunJob(RunJob.newBuilder().setServiceId(job.getId()).setReplace(replace)));
+        return new JobRoutes.StartedRun(
+                result.getService().getJobStatus().getJobIteration().getIndex());
     }
 
-    private void write(JsonOut out, ClusterState state, Service job) {
-        out.text("ID", job.getId());
-        out.text("Name", DisplayFormat.serviceName(job));
-        out.text("Stack", job.getSpec().getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, ""));
-        out.text("Mode", job.getSpec().hasGlobalJob() ? "global-job" : "replicated-job");
+    private JobDetails describe(ClusterState state, Service job) {
         JobSchedule schedule = JobSchedule.of(job);
-        out.text("Schedule", schedule == null ? "" : schedule.expression());
-        if (schedule != null) {
-            out.text("TimeZone", schedule.timeZone());
-            out.text("Overlap", schedule.overlap().id());
-            out.number("TimeoutSeconds", schedule.timeout().toSeconds());
-            out.number("History", schedule.history());
-            out.flag("Suspended", JobSchedule.isSuspended(job));
-            Timetable cron = schedule.cron();
-            if (cron != null && !JobSchedule.isSuspended(job)) {
-                HandledTimes handled = new HandledTimes(cron, job.getSchedule().getHandledList());
-                out.time(
-                        "NextRunAt",
-                        Times.of(handled.next(clusterProvider.cluster().now())));
-            }
-            out.flag("Queued", job.getSchedule().hasQueued());
-        }
         Map<Long, List<Task>> tasks = state.tasksOfService(job.getId()).stream()
                 .sorted(Comparator.comparing(TaskStates::createdAt).thenComparing(DisplayFormat::name))
                 .collect(Collectors.groupingBy(task -> task.getJobIteration().getIndex()));
-        out.array("Runs", JobRuns.of(state, job).reversed(), (each, run) -> {
-            writeRun(each, job, run);
-            each.array("Tasks", tasks.getOrDefault(run.getNumber(), List.of()), JobEndpoints::writeTask);
-        });
+        return new JobDetails(
+                job.getId(),
+                DisplayFormat.serviceName(job),
+                job.getSpec().getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, ""),
+                job.getSpec().hasGlobalJob() ? "global-job" : "replicated-job",
+                schedule == null ? "" : schedule.expression(),
+                schedule == null ? null : schedule.timeZone(),
+                schedule == null ? null : schedule.overlap().id(),
+                schedule == null ? null : schedule.timeout().toSeconds(),
+                schedule == null ? null : schedule.history(),
+                schedule == null ? null : JobSchedule.isSuspended(job),
+                schedule == null ? null : nextRun(job, schedule.cron()),
+                schedule == null ? null : job.getSchedule().hasQueued(),
+                JobRuns.of(state, job).reversed().stream()
+                        .map(run -> describeRun(job, run, tasks.getOrDefault(run.getNumber(), List.of())))
+                        .toList());
     }
 
-    private static void writeRun(JsonOut out, Service job, JobRun run) {
-        out.number("Number", run.getNumber());
-        out.text("Trigger", run.hasScheduledAt() ? "schedule" : job.hasSchedule() ? "manual" : "deploy");
-        if (run.hasScheduledAt()) {
-            out.time("ScheduledAt", run.getScheduledAt());
-        }
-        out.text("State", words(run.getState()));
-        out.time("StartedAt", run.getStartedAt());
-        if (run.hasFinishedAt()) {
-            out.time("FinishedAt", run.getFinishedAt());
-        }
-        out.number("Skipped", run.getSkipped());
-        out.text("Error", run.getError());
+    private @Nullable Instant nextRun(Service job, @Nullable Timetable cron) {
+        return cron == null || JobSchedule.isSuspended(job)
+                ? null
+                : new HandledTimes(cron, job.getSchedule().getHandledList())
+                        .next(clusterProvider.cluster().now());
     }
 
-    private static void writeTask(JsonOut out, Task task) {
-        out.text("ID", task.getId());
-        out.text("Name", DisplayFormat.name(task));
-        out.text("NodeID", task.getNodeId());
-        out.text("State", words(task.getStatus().getState()));
+    private static JobDetails.Run describeRun(Service job, JobRun run, List<Task> tasks) {
+        RunState state = switch (run.getState()) {
+            case RUNNING -> RunState.RUNNING;
+            case SUCCEEDED -> RunState.SUCCEEDED;
+            case FAILED -> RunState.FAILED;
+            case TIMED_OUT -> RunState.TIMED_OUT;
+            case REPLACED -> RunState.REPLACED;
+            case UNRECOGNIZED -> RunState.UNKNOWN;
+        };
+        return new JobDetails.Run(
+                run.getNumber(),
+                run.hasScheduledAt() ? "schedule" : job.hasSchedule() ? "manual" : "deploy",
+                run.hasScheduledAt() ? Times.of(run.getScheduledAt()) : null,
+                state,
+                Times.of(run.getStartedAt()),
+                run.hasFinishedAt() ? Times.of(run.getFinishedAt()) : null,
+                run.getSkipped(),
+                run.getError(),
+                tasks.stream().map(JobEndpoints::describeTask).toList());
     }
 
-    private static String words(Enum<?> state) {
-        return state.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    private static JobDetails.RunTask describeTask(Task task) {
+        return new JobDetails.RunTask(
+                task.getId(),
+                DisplayFormat.name(task),
+                task.getNodeId(),
+                EnumNames.lower(task.getStatus().getState()));
     }
 }

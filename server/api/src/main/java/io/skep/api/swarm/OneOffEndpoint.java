@@ -3,14 +3,16 @@ package io.skep.api.swarm;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.json.RecordJson;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.None;
+import io.skep.apitypes.service.OneOffReport;
+import io.skep.apitypes.service.OneOffRequest;
+import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.control.model.CommandException;
-import io.skep.engine.record.ExecConfig;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeOneOffTask;
@@ -42,10 +44,10 @@ public final class OneOffEndpoint {
     }
 
     public void addTo(Router router) {
-        router.addHijacking("POST", "/skep/services/{id}/run", this::run);
+        router.add(ServiceRoutes.RUN, Router.InputMode.CONNECTION, this::run);
     }
 
-    private Reply run(Call call) {
+    private Reply run(TypedCall<None, OneOffRequest, OneOffReport> call) {
         String serviceId = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"))
                 .getId();
         String taskId = execute(change(serviceId).setCreate(request(call))).getId();
@@ -54,30 +56,36 @@ public final class OneOffEndpoint {
             try {
                 stream.begin("application/x-ndjson");
                 Thread.ofVirtual().name("one-off-input").start(() -> obey(stream, serviceId, taskId, gone));
-                report(stream, taskId, gone);
+                report(call, stream, taskId, gone);
             } finally {
                 attempt(change(serviceId).setRemove(taskId));
             }
         });
     }
 
-    private static ChangeOneOffTask.Create request(Call call) {
-        JsonIn body = call.json();
-        ExecConfig process = RecordJson.read(call, ExecConfig.getDefaultInstance());
-        if (process.getPrivileged()) {
+    private static ChangeOneOffTask.Create request(TypedCall<None, OneOffRequest, OneOffReport> call) {
+        JsonIn json = call.raw().json();
+        // As for an exec process, one word need not be in an array.
+        json.fields().computeIfPresent("Cmd", (_, command) -> command instanceof String ? List.of(command) : command);
+        OneOffRequest body = call.read(json);
+        if (body.privileged()) {
             throw new ApiException(
                     400, "Privileged is not supported: a one-off task has the privileges of its service");
         }
+        List<Integer> size = body.consoleSize();
         return ChangeOneOffTask.Create.newBuilder()
-                .setReplicaId(body.text("TaskID"))
-                .addAllEntrypoint(body.texts("Entrypoint"))
-                .addAllCommand(process.getCmdList())
-                .addAllEnv(process.getEnvList())
-                .setUser(process.getUser())
-                .setWorkingDir(process.getWorkingDir())
-                .setTty(process.getTty())
-                .setOpenStdin(process.getAttachStdin())
-                .addAllConsoleSize(process.getConsoleSizeCount() == 2 ? process.getConsoleSizeList() : List.of())
+                .setReplicaId(body.taskId())
+                .addAllEntrypoint(body.entrypoint())
+                .addAllCommand(body.cmd())
+                .addAllEnv(body.env())
+                .setUser(body.user())
+                .setWorkingDir(body.workingDir())
+                .setTty(body.tty())
+                .setOpenStdin(body.attachStdin())
+                .addAllConsoleSize(
+                        size.size() == 2 && size.stream().allMatch(each -> each != null && each >= 0)
+                                ? size
+                                : List.of())
                 .build();
     }
 
@@ -102,13 +110,13 @@ public final class OneOffEndpoint {
     }
 
     /** Goes on after the exit, because the container must stay until the client has read its output. */
-    private void report(DuplexStream stream, String taskId, CountDownLatch gone)
+    private void report(TypedCall<?, ?, OneOffReport> call, DuplexStream stream, String taskId, CountDownLatch gone)
             throws IOException, InterruptedException {
         OneOffProgress progress = new OneOffProgress(taskId);
         byte[] sent = {};
         ClusterState state = clusterProvider.cluster().read();
         while (true) {
-            byte[] line = progress.describe(state, System.nanoTime());
+            byte[] line = call.line(progress.describe(state, System.nanoTime()));
             if (!Arrays.equals(line, sent)) {
                 stream.write(line);
                 sent = line;

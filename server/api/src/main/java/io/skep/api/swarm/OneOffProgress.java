@@ -1,13 +1,12 @@
 package io.skep.api.swarm;
 
-import io.skep.api.http.JsonOut;
+import io.skep.apitypes.service.OneOffReport;
 import io.skep.control.model.TaskStates;
 import io.skep.control.oneoff.OneOffSupervisor;
 import io.skep.store.ClusterState;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
@@ -37,8 +36,7 @@ final class OneOffProgress {
         return !error.isEmpty();
     }
 
-    /** Returns a line of JSON. */
-    byte[] describe(ClusterState state, long nowNanos) {
+    OneOffReport describe(ClusterState state, long nowNanos) {
         Task task = state.tasks().get(taskId);
         TaskStatus status = task == null ? TaskStatus.getDefaultInstance() : task.getStatus();
         if (!status.getErr().equals(obstacle)) {
@@ -47,18 +45,14 @@ final class OneOffProgress {
         }
         Duration waited = Duration.ofNanos(nowNanos - obstacleSinceNanos);
         error = error(state, task, waited);
-        byte[] json = JsonOut.object(out -> {
-            out.text("TaskID", taskId);
-            out.text("State", status.getState().name().toLowerCase(Locale.ROOT));
-            out.textOrOmit("ContainerID", status.getContainer().getContainerId());
-            out.textOrOmit("Error", error);
-            if (task != null && TaskStates.terminatedOnItsOwn(task)) {
-                out.number("ExitCode", status.getContainer().getExitCode());
-            } else if (error.isEmpty() && waited.compareTo(BLOCKED_MAX) > 0) {
-                out.textOrOmit("Waiting", obstacle);
-            }
-        });
-        return (new String(json, StandardCharsets.UTF_8).strip() + "\n").getBytes(StandardCharsets.UTF_8);
+        boolean exited = task != null && TaskStates.terminatedOnItsOwn(task);
+        return new OneOffReport(
+                taskId,
+                status.getState().name().toLowerCase(Locale.ROOT),
+                status.getContainer().getContainerId(),
+                error,
+                exited ? status.getContainer().getExitCode() : null,
+                !exited && error.isEmpty() && waited.compareTo(BLOCKED_MAX) > 0 ? obstacle : "");
     }
 
     private String error(ClusterState state, @Nullable Task task, Duration waited) {

@@ -4,12 +4,16 @@ import com.google.protobuf.ByteString;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
 import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.SecretJson;
+import io.skep.apitypes.rotation.RotateRequest;
+import io.skep.apitypes.rotation.RotateResponse;
+import io.skep.apitypes.rotation.RotationRoutes;
+import io.skep.apitypes.rotation.RotationStatus;
+import io.skep.apitypes.rotation.VersionList;
+import io.skep.apitypes.rotation.VersionUser;
+import io.skep.common.Times;
 import io.skep.control.rotation.DataKind;
 import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.RotationProgress;
@@ -17,11 +21,11 @@ import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.RotateData;
 import io.skep.wire.Rotation;
-import io.skep.wire.SecretSpec;
 import io.skep.wire.Service;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** {@code /skep/secrets} and {@code /skep/configs}: rotation and versions. A Skep extension. */
 public final class RotationEndpoints {
@@ -33,8 +37,8 @@ public final class RotationEndpoints {
 
     public void addTo(Router router) {
         for (DataKind kind : DataKind.values()) {
-            router.add("POST", "/skep/" + kind + "s/{name}/rotate", call -> rotate(kind, call));
-            router.add("GET", "/skep/" + kind + "s/{name}/versions", call -> versions(kind, call));
+            router.add(RotationRoutes.rotate(kind.toString()), call -> rotate(kind, call.path("name"), call.body()));
+            router.add(RotationRoutes.versions(kind.toString()), call -> versions(kind, call.path("name")));
         }
     }
 
@@ -57,23 +61,22 @@ public final class RotationEndpoints {
         return named.current(state);
     }
 
-    private Reply rotate(DataKind kind, Call call) {
-        JsonIn body = call.json();
+    private RotateResponse rotate(DataKind kind, String name, RotateRequest body) {
         ClusterState before = clusterProvider.cluster().read();
-        DataVersion current = current(before, kind, call.path("name"));
-        SecretSpec content = SecretJson.readSecret(body);
-        String restored = body.text("RestoreID");
+        DataVersion current = current(before, kind, name);
+
+        String restored = body.restoreId();
         RotateData.Builder request = request(
-                        restored.isEmpty() ? current : version(before, current, restored), content.getData())
+                        restored.isEmpty() ? current : version(before, current, restored), body.data())
                 .setRestore(!restored.isEmpty())
-                .setFromStack(body.flag("FromStack"))
-                .setUpdateServices(!body.has("UpdateServices") || body.flag("UpdateServices"))
-                .setDryRun(body.flag("DryRun"));
-        if (content.hasTemplating()) {
-            request.setTemplating(content.getTemplating());
+                .setFromStack(body.fromStack())
+                .setUpdateServices(!Boolean.FALSE.equals(body.updateServices()))
+                .setDryRun(body.dryRun());
+        if (body.templating() != null) {
+            request.setTemplating(SecretJson.readTemplating(body.templating()));
         }
-        if (body.has("Timeout")) {
-            request.setTimeout(body.duration("Timeout"));
+        if (body.timeout() != null) {
+            request.setTimeout(JsonIn.durationOfNanos(body.timeout()));
         }
         // Distinguishes a stack's unchanged file from one that now has the rotated content.
         boolean kept = request.getFromStack()
@@ -87,18 +90,15 @@ public final class RotationEndpoints {
                 .filter(service ->
                         result == null || !result.isUsedBy(service.getSpec().getTask()))
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.text("ID", id);
-            out.text("Name", current.name());
-            out.number("Version", result == null ? current.lastNumber() + 1 : result.number());
-            out.flag("Changed", !id.equals(current.id()));
-            out.flag("Rotated", result != null && result.isRotated());
-            out.flag("Kept", kept && id.equals(current.id()));
-            out.array("Services", outdated, RotationEndpoints::write);
-            if (!request.getDryRun()) {
-                writeRotation(out, after, current.current(after));
-            }
-        }));
+        return new RotateResponse(
+                id,
+                current.name(),
+                result == null ? current.lastNumber() + 1 : result.number(),
+                !id.equals(current.id()),
+                result != null && result.isRotated(),
+                kept && id.equals(current.id()),
+                outdated.stream().map(service -> user(service, null)).toList(),
+                request.getDryRun() ? null : rotation(after, current.current(after)));
     }
 
     private String execute(RotateData.Builder request) {
@@ -114,63 +114,69 @@ public final class RotationEndpoints {
                 .orElseThrow(() -> new ApiException(404, current + " has no version with the ID " + id));
     }
 
-    private Reply versions(DataKind kind, Call call) {
+    private VersionList versions(DataKind kind, String name) {
         ClusterState state = clusterProvider.cluster().read();
-        DataVersion current = current(state, kind, call.path("name"));
+        DataVersion current = current(state, kind, name);
         List<Service> services = current.services(state);
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Name", current.name());
-            out.array("Versions", current.versions(state), (item, version) -> {
-                item.text("ID", version.id());
-                item.number("Version", version.number());
-                item.flag("Current", version.isCurrent());
-                item.flag("Rotated", version.isRotated());
-                item.time("CreatedAt", version.meta().getCreatedAt());
-                item.array(
-                        "Services",
-                        services.stream()
-                                .filter(service ->
-                                        version.isUsedBy(service.getSpec().getTask()))
-                                .toList(),
-                        RotationEndpoints::write);
-            });
-            writeRotation(out, state, current);
-        }));
+        return new VersionList(
+                current.name(),
+                current.versions(state).stream()
+                        .map(version -> describe(version, services))
+                        .toList(),
+                rotation(state, current));
     }
 
-    private static void write(JsonOut out, Service service) {
-        out.text("ID", service.getId());
-        out.text("Name", DisplayFormat.serviceName(service));
+    private static VersionList.Version describe(DataVersion version, List<Service> services) {
+        return new VersionList.Version(
+                version.id(),
+                version.number(),
+                version.isCurrent(),
+                version.isRotated(),
+                Times.of(version.meta().getCreatedAt()),
+                services.stream()
+                        .filter(service -> version.isUsedBy(service.getSpec().getTask()))
+                        .map(service -> user(service, null))
+                        .toList());
+    }
+
+    private static VersionUser user(Service service, @Nullable RotationProgress progress) {
+        VersionUser.State state = switch (progress) {
+            case null -> null;
+            case UPDATING -> VersionUser.State.UPDATING;
+            case UPDATED -> VersionUser.State.UPDATED;
+            case FAILED -> VersionUser.State.FAILED;
+        };
+        return new VersionUser(service.getId(), DisplayFormat.serviceName(service), state);
     }
 
     /** Leaves out the services that the caller cannot see, and their errors. */
-    private static void writeRotation(JsonOut out, ClusterState state, DataVersion current) {
+    private static @Nullable RotationStatus rotation(ClusterState state, DataVersion current) {
         Rotation rotation = current.info().getRotation();
         if (rotation.getState() == Rotation.State.NONE) {
-            return;
+            return null;
         }
         List<Service> services = rotation.getServicesList().stream()
                 .flatMap(each -> Stream.ofNullable(state.services().get(each.getServiceId())))
                 .toList();
-        out.object("Rotation", fields -> {
-            fields.number("Version", rotation.getNumber());
-            fields.text("State", word(rotation.getState()));
-            fields.time("StartedAt", rotation.getStartedAt());
-            if (rotation.getState() == Rotation.State.ROLLED_BACK) {
-                Service failed = state.services().get(rotation.getFailedServiceId());
-                fields.text(
-                        "Error",
-                        failed == null
-                                ? "a service failed to update"
-                                : "service " + DisplayFormat.serviceName(failed) + " " + rotation.getError());
-            }
-            fields.array("Services", services, (item, service) -> {
-                write(item, service);
-                if (current.isRolling()) {
-                    item.text("State", word(RotationProgress.of(state, service, current)));
-                }
-            });
-        });
+        RotationStatus.State phase = switch (rotation.getState()) {
+            case ROLLING -> RotationStatus.State.ROLLING;
+            case COMPLETED -> RotationStatus.State.COMPLETED;
+            case ROLLED_BACK -> RotationStatus.State.ROLLED_BACK;
+            case NONE, UNRECOGNIZED -> RotationStatus.State.UNKNOWN;
+        };
+        Service failed = state.services().get(rotation.getFailedServiceId());
+        String error = failed == null
+                ? "a service failed to update"
+                : "service " + DisplayFormat.serviceName(failed) + " " + rotation.getError();
+        return new RotationStatus(
+                rotation.getNumber(),
+                phase,
+                Times.of(rotation.getStartedAt()),
+                phase == RotationStatus.State.ROLLED_BACK ? error : "",
+                services.stream()
+                        .map(service -> user(
+                                service, current.isRolling() ? RotationProgress.of(state, service, current) : null))
+                        .toList());
     }
 
     /** Returns the API's spelling of a constant. */

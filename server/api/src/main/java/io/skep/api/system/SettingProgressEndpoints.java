@@ -6,10 +6,12 @@ import io.skep.api.backend.NodeRequests;
 import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
+import io.skep.apitypes.cluster.ClusterRoutes;
+import io.skep.apitypes.cluster.PendingChange;
+import io.skep.apitypes.cluster.PendingChange.Code;
+import io.skep.apitypes.cluster.SettingCalls;
 import io.skep.common.JsonView;
 import io.skep.control.certificate.CertificateWait;
 import io.skep.control.certificate.ServedCertificates;
@@ -46,13 +48,16 @@ import java.util.stream.Stream;
  * manager asks the nodes, so nothing is stored.
  */
 public final class SettingProgressEndpoints {
-    public static final String PATH = "/skep/pending/";
+    public static final String PATH = SettingCalls.PREFIX;
 
     private static final Duration WAIT_MAX = Duration.ofSeconds(30);
     private static final Duration LAST_CALL_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final Progress TOO_OLD = Progress.finished("the node's version of Skep cannot confirm it");
     private static final Progress UNREACHABLE = Progress.pending("the node is not responding");
+    private static final Progress DOWN = Progress.finished("the node is down");
+    private static final Map<Progress, Code> CODES =
+            Map.of(TOO_OLD, Code.NODE_TOO_OLD, UNREACHABLE, Code.NODE_UNREACHABLE, DOWN, Code.NODE_DOWN);
 
     private final SwarmNode self;
     private final Duration waitMax;
@@ -67,23 +72,20 @@ public final class SettingProgressEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH + "{setting}", this::pending);
+        router.add(ClusterRoutes.PENDING, call -> pending(setting(call.raw())));
     }
 
     /** Returns the router that tells a manager the progress of this node. */
     public static Router forManagers(SettingChecks checks) {
         Router router = new Router();
-        router.add("POST", PATH + "{setting}", call -> {
+        router.add(SettingCalls.PROGRESS, call -> {
             Progress progress = ownProgress(
                     checks,
-                    setting(call),
-                    Cluster.parseFrom(call.body()),
-                    call.query("certificates"),
-                    call.query("logins"));
-            return Reply.json(JsonOut.object(out -> {
-                out.flag("Finished", progress.finished());
-                out.text("Reason", progress.reason());
-            }));
+                    setting(call.raw()),
+                    Cluster.parseFrom(call.raw().body()),
+                    call.query().certificates(),
+                    call.query().logins());
+            return new SettingCalls.NodeProgress(progress.finished(), progress.reason());
         });
         return router;
     }
@@ -109,8 +111,7 @@ public final class SettingProgressEndpoints {
                         404, "unknown setting \"" + name + "\": expected access, address, keys, proxy or registry"));
     }
 
-    private Reply pending(Call call) throws InterruptedException {
-        ClusterSetting setting = setting(call);
+    private PendingChange pending(ClusterSetting setting) throws InterruptedException {
         ClusterAccess cluster = new ClusterProvider(self).cluster();
         List<Node> nodes = cluster.read().nodes().values().stream()
                 .filter(setting::appliesTo)
@@ -124,21 +125,30 @@ public final class SettingProgressEndpoints {
                         .<Callable<Progress>>map(node -> () -> await(cluster, node.getId(), setting, endNanos))
                         .toList(),
                 Duration.ofNanos(Math.max(0, endNanos - System.nanoTime())).plus(LAST_CALL_TIMEOUT));
-        List<Map.Entry<Node, String>> pending = IntStream.range(0, nodes.size())
-                .mapToObj(i -> Map.entry(
-                        nodes.get(i), results.get(i).orElse(UNREACHABLE).reason()))
-                .filter(each -> !each.getValue().isEmpty())
-                .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.array("Pending", pending, (item, each) -> {
-                item.text("Node", DisplayFormat.name(each.getKey()));
-                item.text("Reason", each.getValue());
-            });
-            out.array("Certificates", List.copyOf(certificates.entrySet()), (item, each) -> {
-                item.text("Name", each.getKey());
-                item.text("Reason", each.getValue().reason());
-            });
-        }));
+        return new PendingChange(
+                IntStream.range(0, nodes.size())
+                        .mapToObj(i -> describe(nodes.get(i), results.get(i).orElse(UNREACHABLE)))
+                        .filter(each -> !each.reason().isEmpty())
+                        .toList(),
+                certificates.entrySet().stream()
+                        .map(each -> describe(each.getKey(), each.getValue()))
+                        .toList());
+    }
+
+    private static PendingChange.Node describe(Node node, Progress progress) {
+        return new PendingChange.Node(
+                DisplayFormat.name(node),
+                progress.reason(),
+                CODES.getOrDefault(progress, progress.finished() ? Code.FAILED : Code.APPLYING));
+    }
+
+    private static PendingChange.Certificate describe(String name, CertificateWait wait) {
+        Code code = switch (wait) {
+            case ISSUING -> Code.ISSUING;
+            case ORDERING -> Code.ORDERING;
+            case FAILED -> Code.FAILED;
+        };
+        return new PendingChange.Certificate(name, wait.reason(), code);
     }
 
     /** Leaves half of the time to the nodes. */
@@ -176,7 +186,7 @@ public final class SettingProgressEndpoints {
             return Progress.IN_EFFECT;
         }
         if (node.getStatus().getState() == NodeStatus.State.DOWN) {
-            return Progress.finished("the node is down");
+            return DOWN;
         }
         if (node.hasDescription() && NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
             return TOO_OLD;
@@ -184,16 +194,21 @@ public final class SettingProgressEndpoints {
         return ask(
                 cluster,
                 node,
-                PATH + EnumNames.lower(setting) + "?certificates=" + certificates + "&logins=" + logins,
+                SettingCalls.PROGRESS
+                        .at(EnumNames.lower(setting))
+                        .withQuery(new SettingCalls.Digests(certificates, logins))
+                        .uri(),
                 wanted.toByteString());
     }
 
     private static Progress ask(ClusterAccess cluster, Node node, String uri, ByteString wanted)
             throws InterruptedException {
         try {
-            JsonView response = JsonView.read(
-                    NodeRequests.send(cluster, node, "POST", uri, wanted).toByteArray());
-            return new Progress(response.flag("Finished"), response.text("Reason"));
+            SettingCalls.NodeProgress response = SettingCalls.PROGRESS
+                    .response()
+                    .read(JsonView.read(NodeRequests.send(cluster, node, "POST", uri, wanted)
+                            .toByteArray()));
+            return new Progress(response.finished(), response.reason());
         } catch (NodeRequests.RejectedException e) {
             return e.status() == 404 ? TOO_OLD : Progress.finished(String.valueOf(e.getMessage()));
         } catch (IOException _) {

@@ -14,6 +14,7 @@ import io.skep.api.Routes;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
+import io.skep.apitypes.ErrorCode;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.control.model.CommandException;
 import io.skep.node.SwarmNode;
@@ -121,7 +122,9 @@ class ClusterProviderTest {
     void missingLeaderReadsAsInDocker() throws Exception {
         try (FakeCluster cluster = cluster()) {
             cluster.failure = new CommandException(
-                    CommandException.Code.UNAVAILABLE, "The swarm does not have a leader. It's possible …");
+                    CommandException.Code.UNAVAILABLE,
+                    ErrorCode.NO_LEADER,
+                    "The swarm does not have a leader. It's possible …");
 
             assertThat(body(answer("GET", "/services")))
                     .contains("rpc error: code = Unknown desc = The swarm does not have a leader.");

@@ -1,8 +1,10 @@
 package io.skep.cli.stack;
 
+import io.skep.apitypes.stack.DeploymentHistory;
+import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
-import io.skep.cli.engine.ResponseText;
+import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRollback;
@@ -43,8 +45,9 @@ final class StackHistoryCommand implements Callable<Integer> {
         if (format.isJson()) {
             terminal.printJson(history.fields());
         } else {
-            new StackHistoryText(stack, history).lines().forEach(terminal.out()::println);
-            ResponseText.printWarnings(terminal, history);
+            DeploymentHistory typed = DeploymentRoutes.HISTORY.response().read(history);
+            new StackHistoryText(stack, typed).lines().forEach(terminal.out()::println);
+            typed.warnings().forEach(warning -> terminal.err().println("WARNING: " + JsonFields.printable(warning)));
         }
         return 0;
     }

@@ -1,7 +1,8 @@
 package io.skep.cli.stack;
 
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackDeployment;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.RegistryLogins;
@@ -11,6 +12,7 @@ import io.skep.compose.deploy.StackRollback;
 import io.skep.compose.legacy.ClientSideEngine;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -88,14 +90,16 @@ final class StackRollbackCommand implements Callable<Integer> {
                     new StackRollback(api, new ClientSideEngine(api, output::print), stack, waiting, output::print);
             String done = "Stack " + stack + (detach ? " is being rolled back" : " is rolled back");
             String unchanged = "Stack " + stack + " is already as it was before its last deploy.";
-            JsonView active = data || number != null ? JsonView.EMPTY : rollback.active();
-            if (abandon || active.has()) {
+            Optional<StackDeployment> active = data || number != null ? Optional.empty() : rollback.active();
+            if (abandon || active.isPresent()) {
                 String status = rollback.cancel(abandon);
-                output.print(active.flag("Plain") && !abandon ? done + "." : "Stack " + stack + ": " + status + ".");
+                output.print(
+                        !abandon && active.orElseThrow().plain() ? done + "." : "Stack " + stack + ": " + status + ".");
             } else if (number != null || rollback.followsHistory(data)) {
-                JsonView update = rollback.submit(number, data, logins);
-                if (update.has("ID")) {
-                    StackHistoryText text = new StackHistoryText(stack, StackRollback.history(api, stack, true));
+                StackDeployment update = rollback.submit(number, data, logins);
+                if (update != null) {
+                    StackHistoryText text = new StackHistoryText(
+                            stack, DeploymentRoutes.HISTORY.response().read(StackRollback.history(api, stack, true)));
                     output.print(text.target(update));
                     output.print(done + restoredData(rollback.await(update)) + ".");
                     text.hints(update).forEach(output::print);
@@ -117,8 +121,8 @@ final class StackRollbackCommand implements Callable<Integer> {
         }
     }
 
-    private String restoredData(JsonView rollback) {
-        List<String> unrestored = rollback.strings("UnrestoredVolumes");
+    private String restoredData(StackDeployment rollback) {
+        List<String> unrestored = rollback.unrestoredVolumes();
         return !data
                 ? ""
                 : unrestored.isEmpty() ? ", with its data" : ", but not the data of " + String.join(", ", unrestored);

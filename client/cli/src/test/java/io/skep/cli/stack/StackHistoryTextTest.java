@@ -3,6 +3,9 @@ package io.skep.cli.stack;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.stack.DeploymentHistory;
+import io.skep.apitypes.stack.StackDeployment;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -29,7 +32,7 @@ final class StackHistoryTextTest {
 
     @Test
     void showsEachCopyWithTheCommandThatRestoresIt() throws IOException {
-        assertThat(new StackHistoryText("shop", json(HISTORY)).lines())
+        assertThat(new StackHistoryText("shop", json(DeploymentHistory.class, HISTORY)).lines())
                 .noneMatch(line -> line.contains("\033"))
                 .map(line -> line.replaceAll(" {3,}", " | "))
                 .containsSubsequence(
@@ -48,8 +51,8 @@ final class StackHistoryTextTest {
 
     @Test
     void aRollbackNamesItsDataAndTheOlderCopy() throws IOException {
-        StackHistoryText text = new StackHistoryText("shop", json(HISTORY));
-        JsonView rollback = json("{'Undoes': 'f', 'ReturnsTo': 5, 'ProtectsData': true}");
+        StackHistoryText text = new StackHistoryText("shop", json(DeploymentHistory.class, HISTORY));
+        StackDeployment rollback = json(StackDeployment.class, "{'Undoes': 'f', 'ReturnsTo': 5, 'ProtectsData': true}");
         assertThat(text.target(rollback))
                 .isEqualTo("Returning to deployment 5 (commit 5, 2027-01-04 09:00 UTC), with the data from just before"
                         + " deployment 6 (commit 6, 2027-01-04 10:00 UTC)");
@@ -57,12 +60,12 @@ final class StackHistoryTextTest {
                 .containsExactly("To restore the data from just before deployment 5 (commit 5, 2027-01-04 09:00 UTC),"
                         + " run: skep stack rollback shop --to 4 --data");
 
-        JsonView specs = json("{'Undoes': 'e', 'ReturnsTo': 4}");
+        StackDeployment specs = json(StackDeployment.class, "{'Undoes': 'e', 'ReturnsTo': 4}");
         assertThat(text.target(specs)).endsWith("deployment 4 (2027-01-03 09:00 UTC); the data stays as it is");
         assertThat(text.hints(specs)).isEqualTo(text.hints(rollback));
     }
 
-    private static JsonView json(String text) throws IOException {
-        return JsonView.read(text.replace('\'', '"').getBytes(UTF_8));
+    private static <T> T json(Class<T> type, String text) throws IOException {
+        return JsonDecoder.read(type, JsonView.read(text.replace('\'', '"').getBytes(UTF_8)));
     }
 }

@@ -2,6 +2,8 @@ package io.skep.compose.commit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
+import io.skep.apitypes.stack.DirectoryBuildRequest;
 import io.skep.common.ByteSizes;
 import io.skep.common.Digests;
 import io.skep.compose.file.ComposeNode;
@@ -32,7 +34,7 @@ final class BuildInputs {
     private final Map<String, String> options = new TreeMap<>();
     private final Map<String, String> directories = new TreeMap<>();
     private final Map<String, String> directoryDigests = new TreeMap<>();
-    private final List<Map<String, String>> secrets = new ArrayList<>();
+    private final List<DirectoryBuildRequest.Secret> secrets = new ArrayList<>();
     private byte[] dockerfile = new byte[0];
     private byte[] ignoreFile = new byte[0];
     private boolean remote;
@@ -193,8 +195,8 @@ final class BuildInputs {
                             .getOrDefault(secret.get("environment").text(), "")
                             .getBytes(UTF_8)
                     : limited(file, files.readDecrypted(file), SECRET_BYTES_MAX);
-            secrets.add(Map.of(
-                    "ID", reference.get("target").or(reference.get("source")).text(), "Data", base64(content)));
+            secrets.add(new DirectoryBuildRequest.Secret(
+                    reference.get("target").or(reference.get("source")).text(), ByteString.copyFrom(content)));
         }
     }
 
@@ -236,23 +238,16 @@ final class BuildInputs {
                         .getBytes(UTF_8));
     }
 
-    Map<String, Object> request(String image, List<String> platforms, StoredLogins logins) {
+    DirectoryBuildRequest request(String image, List<String> platforms, StoredLogins logins) {
         Map<String, String> all = new TreeMap<>(options);
         all.put("platform", String.join(",", platforms));
-        return Map.of(
-                "Name",
+        return new DirectoryBuildRequest(
                 image,
-                "Options",
-                all,
-                "Directories",
                 directories,
-                "Dockerfile",
-                base64(dockerfile),
-                "IgnoreFile",
-                base64(ignoreFile),
-                "Secrets",
+                ByteString.copyFrom(dockerfile),
+                ByteString.copyFrom(ignoreFile),
+                all,
                 secrets,
-                "Logins",
                 logins.forBuilds());
     }
 

@@ -1,7 +1,11 @@
 package io.skep.compose.commit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
+import io.skep.apitypes.stack.BuildOutputLine;
+import io.skep.apitypes.stack.DirectoryBuildRequest;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.ServiceImage;
@@ -161,26 +165,28 @@ final class CommitBuilds {
         }
     }
 
-    private String run(String service, Map<String, Object> request) throws IOException {
+    private String run(String service, DirectoryBuildRequest request) throws IOException {
         String failed = "failed to build the image of service " + service + ": ";
         try (EngineConnection connection = api.connect();
                 BufferedReader lines = new BufferedReader(new InputStreamReader(
-                        api.stream(connection, ApiRequest.post("/skep/build", request))
+                        api.stream(
+                                        connection,
+                                        ApiRequest.of(StackRoutes.BUILD.at().withBody(request)))
                                 .bodyStream(),
                         UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                JsonView message = JsonView.read(line.getBytes(UTF_8));
-                if (message.has("error")) {
-                    String error = failed + message.text("error");
+                BuildOutputLine message = StackRoutes.BUILD.response().read(JsonView.read(line.getBytes(UTF_8)));
+                if (message.error() != null) {
+                    String error = failed + message.error();
                     // A lost build node is not the commit's fault.
-                    throw message.flag("errorDetail", "nodeLost")
+                    throw message.errorDetail() != null && message.errorDetail().nodeLost()
                             ? new ApiExchange.UnreachableException(error)
                             : new FailedException(error);
                 }
-                if (message.has("aux")) {
-                    return message.text("aux", "ID");
+                if (message.aux() != null) {
+                    return message.aux().id();
                 }
-                log.accept(message.text("stream"));
+                log.accept(requireNonNullElse(message.stream(), ""));
             }
         } catch (ApiStatusException e) {
             throw new IOException(

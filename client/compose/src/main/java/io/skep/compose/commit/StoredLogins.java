@@ -1,5 +1,6 @@
 package io.skep.compose.commit;
 
+import io.skep.apitypes.stack.DirectoryBuildRequest;
 import io.skep.common.JsonView;
 import io.skep.common.ReferenceGrammar;
 import io.skep.compose.deploy.RegistryLogins;
@@ -16,7 +17,7 @@ final class StoredLogins implements RegistryLogins {
     private static final String HUB = "docker.io";
 
     private final Map<String, String> headers = new TreeMap<>();
-    private final List<Map<String, String>> forBuilds = new ArrayList<>();
+    private final List<DirectoryBuildRequest.Login> forBuilds = new ArrayList<>();
 
     /** @param stored the header {@code X-Registry-Auth} by registry host */
     StoredLogins(Map<String, String> stored, SecretRedactor redactor) throws IOException {
@@ -33,7 +34,7 @@ final class StoredLogins implements RegistryLogins {
             String secret = login.text(token ? "identitytoken" : "password");
             redactor.add(secret);
             headers.put(host, entry.getValue());
-            forBuilds.add(Map.of("Host", host, "Username", token ? "" : login.text("username"), "Secret", secret));
+            forBuilds.add(new DirectoryBuildRequest.Login(host, token ? "" : login.text("username"), secret));
         }
     }
 
@@ -49,7 +50,7 @@ final class StoredLogins implements RegistryLogins {
                 canonical(ReferenceGrammar.split(image).domain().orElse(HUB)), "");
     }
 
-    List<Map<String, String>> forBuilds() {
+    List<DirectoryBuildRequest.Login> forBuilds() {
         return forBuilds;
     }
 }

@@ -1,6 +1,6 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.stack.StackCheckResult;
 import io.skep.common.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
@@ -24,9 +24,8 @@ final class DataWarnings {
     }
 
     /** Returns the data that the stack leaves behind. */
-    static List<StackPlan.LeftData> report(StackModel stack, JsonView dryRun, Diagnostics diagnostics) {
-        Set<String> onNodes =
-                dryRun.list("PathsWithFiles").stream().map(JsonView::text).collect(Collectors.toSet());
+    static List<StackPlan.LeftData> report(StackModel stack, StackCheckResult dryRun, Diagnostics diagnostics) {
+        Set<String> onNodes = Set.copyOf(dryRun.pathsWithFiles());
         for (ComposeNode source : stack.local().unshipped()) {
             if (!onNodes.contains(MountLabels.normalized(source.text()))) {
                 diagnostics.warning(
@@ -39,18 +38,15 @@ final class DataWarnings {
         Map<String, ComposeNode> origins = stack.services().stream()
                 .collect(Collectors.toMap(StackModel.Service::name, StackModel.Service::origin));
         List<StackPlan.LeftData> left = new ArrayList<>();
-        for (JsonView change : dryRun.list("DataChanges")) {
-            boolean ofOtherStack = !change.text("FormerStack").equals(stack.name());
+        for (StackCheckResult.ChangedPath change : dryRun.dataChanges()) {
+            boolean ofOtherStack = !change.formerStack().equals(stack.name());
             // Whoever names a second stack beside a running one wants two.
-            if (ofOtherStack
-                    && change.flag("FormerServiceRuns")
-                    && !stack.local().namesStack()) {
+            if (ofOtherStack && change.formerServiceRuns() && !stack.local().namesStack()) {
                 continue;
             }
             diagnostics.warning(
-                    origins.getOrDefault(change.text("Service"), stack.origin()).get("volumes"),
-                    change.text("Message"));
-            left.add(new StackPlan.LeftData(change.text("Subject"), change.text("Message"), ofOtherStack));
+                    origins.getOrDefault(change.service(), stack.origin()).get("volumes"), change.message());
+            left.add(new StackPlan.LeftData(change.subject(), change.message(), ofOtherStack));
         }
         return left;
     }

@@ -1,5 +1,9 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.stack.StackDeployment.Phase;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.http.PollLoop;
@@ -22,18 +26,18 @@ final class DeploymentWatch {
     private final ServiceWaiter services;
     private final String stack;
     private final Set<String> reported = new HashSet<>();
-    private JsonView update;
+    private StackDeployment update;
     private int applied;
     private List<Failure> failures = List.of();
 
     /** Follows a deployment that was submitted without a plan, or by another client. */
-    DeploymentWatch(StackApi api, JsonView update, StackDeployer.Waiting waiting, Consumer<String> progress) {
-        this(api, update, waiting, progress, null, new ServiceWaiter(api, update.text("Stack"), waiting));
+    DeploymentWatch(StackApi api, StackDeployment update, StackDeployer.Waiting waiting, Consumer<String> progress) {
+        this(api, update, waiting, progress, null, new ServiceWaiter(api, update.stack(), waiting));
     }
 
     DeploymentWatch(
             StackApi api,
-            JsonView update,
+            StackDeployment update,
             StackDeployer.Waiting waiting,
             Consumer<String> progress,
             @Nullable StackPlan plan,
@@ -44,50 +48,49 @@ final class DeploymentWatch {
         this.progress = progress;
         this.plan = plan;
         this.services = services;
-        this.stack = update.text("Stack");
-        services.countFrom(update.text("StartedAt"));
+        this.stack = update.stack();
+        services.countFrom(update.startedAt());
     }
 
     /** Follows a deployment that has just been submitted, as far as {@link StackDeployer.Waiting#detach} says. */
     void awaitSubmission() throws IOException, InterruptedException {
-        if (update.flag("Plain")) {
+        if (update.plain()) {
             reportChanges();
         } else {
-            progress.accept("Updating " + String.join(", ", update.strings("Services")));
+            progress.accept("Updating " + String.join(", ", update.services()));
         }
-        if (waiting.detach() && update.flag("Plain") && !isSubmitted(update)) {
-            await(polled -> polled.flag("Finished") || isSubmitted(polled));
+        if (waiting.detach() && update.plain() && !isSubmitted(update)) {
+            await(polled -> polled.finished() || isSubmitted(polled));
         }
-        if (!waiting.detach() || update.flag("Finished")) {
+        if (!waiting.detach() || update.finished()) {
             awaitSuccess();
         }
     }
 
-    private static boolean isSubmitted(JsonView update) {
-        return update.list("Pending").isEmpty() && update.text("Phase").equals("starting");
+    private static boolean isSubmitted(StackDeployment update) {
+        return update.pending().isEmpty() && update.isIn(Phase.STARTING);
     }
 
     /** Returns the deployment once it has finished, however it did. */
-    JsonView awaitEnd() throws IOException, InterruptedException {
-        return await(polled -> polled.flag("Finished"));
+    StackDeployment awaitEnd() throws IOException, InterruptedException {
+        return await(polled -> polled.finished());
     }
 
     /** Throws unless the deployment succeeds. */
-    JsonView awaitSuccess() throws IOException, InterruptedException {
-        if (awaitEnd().text("Phase").equals("succeeded")
-                && update.text("RestartError").isEmpty()) {
-            update.strings("Notes").forEach(progress);
-            if (!update.flag("Plain")) {
+    StackDeployment awaitSuccess() throws IOException, InterruptedException {
+        if (awaitEnd().isIn(Phase.SUCCEEDED) && update.restartError().isEmpty()) {
+            update.notes().forEach(progress);
+            if (!update.plain()) {
                 // A plain deployment has listed the state of each service.
-                update.strings("StoppedServices")
+                update.stoppedServices()
                         .forEach(name -> progress.accept(
                                 "Service " + name + " is stopped; to start it, run: skep start " + name));
             }
             return update;
-        } else if (!update.flag("Plain")) {
+        } else if (!update.plain()) {
             throw new SafeUpdateFailedException(
                     update, failures.isEmpty() ? List.of() : failures.getFirst().log());
-        } else if (failures.isEmpty() || update.text("Phase").matches("superseded|abandoned")) {
+        } else if (failures.isEmpty() || update.isIn(Phase.SUPERSEDED, Phase.ABANDONED)) {
             throw new IOException(new SafeUpdateFailedException(update, List.of()).getMessage());
         }
         throw new DeployFailedException("deploy", stack, failures, outcome());
@@ -95,48 +98,50 @@ final class DeploymentWatch {
 
     /** Returns whether the deployment has ended with its changes undone. */
     boolean isUndone() {
-        return update.text("Phase").matches("rolled_back|aborted");
+        return update.isIn(Phase.ROLLED_BACK, Phase.ABORTED);
     }
 
     private String outcome() {
         if (!isUndone()) {
-            return update.flag("First") ? "" : DeployFailedException.stays(stack, update.text("KeptReason"));
+            return update.first() ? "" : DeployFailedException.stays(stack, update.keptReason());
         }
-        List<String> kept = update.strings("KeptServices");
+        List<String> kept = update.keptServices();
         return "the stack was rolled back"
                 + (kept.isEmpty()
                         ? ""
                         : ", except for " + String.join(", ", kept) + ", whose new image may have upgraded its data"
                                 + " (skep stack rollback " + stack + " returns that too)")
-                + (update.text("RestartError").isEmpty()
+                + (update.restartError().isEmpty()
                         ? ""
-                        : ", but the previous version did not come up either: " + update.text("RestartError"));
+                        : ", but the previous version did not come up either: " + update.restartError());
     }
 
-    private JsonView await(Predicate<JsonView> done) throws IOException, InterruptedException {
+    private StackDeployment await(Predicate<StackDeployment> done) throws IOException, InterruptedException {
         PollLoop.OutageLimit outage = services.outageLimit();
         return PollLoop.every(ServiceWaiter.POLL_INTERVAL)
                 .until(_ -> outage.attempt(this::poll).filter(done));
     }
 
-    private JsonView poll() throws IOException {
-        update = api.get("/skep/stack-updates/" + update.text("ID") + "?warningsFrom=" + applied);
-        List<JsonView> unhealthy = List.of();
-        if (update.flag("Plain")) {
+    private StackDeployment poll() throws IOException {
+        update = api.call(DeploymentRoutes.INSPECT
+                .at(update.id())
+                .withQuery(new StackDeployment.InspectQuery(String.valueOf(applied))));
+        List<ServiceState> unhealthy = List.of();
+        if (update.plain()) {
             reportChanges();
-            unhealthy = services.poll(plan == null ? update.strings("Services") : plan.serviceNames());
-        } else if (!update.flag("Finished")) {
-            Stream.concat(update.strings("Details").stream(), Stream.of(update.text("Status")))
-                    .filter(line -> !update.strings("Notes").contains(line))
+            unhealthy = services.poll(plan == null ? update.services() : plan.serviceNames());
+        } else if (!update.finished()) {
+            Stream.concat(update.details().stream(), Stream.of(update.status()))
+                    .filter(line -> !update.notes().contains(line))
                     .filter(reported::add)
                     .forEach(line -> waiting.status().accept(stack + ": " + line));
         }
         // Look at once, because the rollback replaces or removes what has failed.
-        if (failures.isEmpty() && !update.text("FailedService").isEmpty()) {
-            failures = failures(update.text("Phase").matches("reverting|failed") ? unhealthy : List.of());
+        if (failures.isEmpty() && !update.failedService().isEmpty()) {
+            failures = failures(update.isIn(Phase.REVERTING, Phase.FAILED) ? unhealthy : List.of());
         }
-        if (update.flag("Plain")
-                && update.text("Phase").matches("reverting|restarting|rolled_back")
+        if (update.plain()
+                && update.isIn(Phase.REVERTING, Phase.RESTARTING, Phase.ROLLED_BACK)
                 && reported.add("rollback")) {
             progress.accept("Rolling back stack " + stack);
         }
@@ -144,18 +149,18 @@ final class DeploymentWatch {
     }
 
     /** Returns the failure that the leader has recorded, followed by the others that can still be seen. */
-    private List<Failure> failures(List<JsonView> unhealthy) {
-        String name = update.text("FailedService");
-        String task = update.text("FailedTask");
+    private List<Failure> failures(List<ServiceState> unhealthy) {
+        String name = update.failedService();
+        String task = update.failedTask();
         List<String> log = services.log(task);
         List<Failure> all = new ArrayList<>(services.failures(
                 unhealthy.stream()
-                        .filter(service -> !service.text("Name").equals(name))
+                        .filter(service -> !service.name().equals(name))
                         .toList(),
                 false));
         all.addFirst(new Failure(
                 name,
-                ServiceWaiter.cause(update.text("Error").replace("service " + name + " ", "")),
+                ServiceWaiter.cause(update.error().replace("service " + name + " ", "")),
                 false,
                 unhealthy.isEmpty() ? JsonView.EMPTY : services.why(name),
                 task,
@@ -164,7 +169,7 @@ final class DeploymentWatch {
     }
 
     private void reportChanges() {
-        List<String> names = update.strings("Applied");
+        List<String> names = update.applied();
         List<String> fresh = names.subList(Math.min(applied, names.size()), names.size());
         applied = names.size();
         if (plan == null || fresh.isEmpty()) {
@@ -173,12 +178,14 @@ final class DeploymentWatch {
         for (StackChange change : plan.changes()) {
             if (change.kind().equals("service") && fresh.contains(change.name())) {
                 progress.accept(change.inProgress());
-                plan.reportWarnings(update.strings("Warnings", change.name()), progress);
+                if (update.warnings() != null) {
+                    plan.reportWarnings(update.warnings().getOrDefault(change.name(), List.of()), progress);
+                }
             }
         }
         List<String> awaited =
                 fresh.stream().filter(plan.serviceNames()::contains).toList();
-        if (!update.list("Pending").isEmpty() && !awaited.isEmpty()) {
+        if (!update.pending().isEmpty() && !awaited.isEmpty()) {
             progress.accept("Waiting for " + String.join(", ", awaited) + " before updating the other services");
         }
     }

@@ -3,13 +3,14 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
+import io.skep.apitypes.stack.DeclaredVolumes;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
-import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -139,12 +140,13 @@ final class ImageVolumes {
             boolean offline = options.resolve() == DeployOptions.Resolve.NEVER
                     || origin.get("pull_policy").text().equals("never");
             try {
+                String auth = options.logins().headerFor(image);
                 paths = Optional.of(api
-                        .send(ApiRequest.get("/skep/image-volumes/" + image + "?offline=" + offline)
-                                .withRegistryAuth(options.logins().headerFor(image)))
-                        .list("Volumes")
+                        .call(
+                                StackRoutes.IMAGE_VOLUMES.at(image).withQuery(new DeclaredVolumes.Query(offline)),
+                                request -> request.withRegistryAuth(auth))
+                        .volumes()
                         .stream()
-                        .map(JsonView::text)
                         .filter(path -> path.startsWith("/") && !path.contains("{{"))
                         .map(MountLabels::normalized)
                         .filter(path -> !path.equals("/"))

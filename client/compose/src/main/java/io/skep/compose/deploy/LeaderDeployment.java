@@ -2,6 +2,11 @@ package io.skep.compose.deploy;
 
 import static io.skep.compose.deploy.DeployFailedException.stays;
 
+import io.skep.apitypes.stack.DeploymentRequest;
+import io.skep.apitypes.stack.DeploymentRequest.ObjectIds;
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.stack.StackDeployment.Phase;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.compose.deploy.StackDeployer.Submission;
@@ -9,9 +14,7 @@ import io.skep.compose.deploy.StackDeployer.Waiting;
 import io.skep.compose.deploy.StackPlan.ServiceStep;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +39,7 @@ public final class LeaderDeployment {
 
     /** Submits and follows it on a leader that leaves the removal of new objects to the client. */
     public void runWithoutObjects(Submission submission) throws IOException, InterruptedException {
-        JsonView update;
+        StackDeployment update;
         try {
             update = submit(submission, null);
         } catch (ApiStatusException e) {
@@ -45,32 +48,26 @@ public final class LeaderDeployment {
         follow(update, true);
     }
 
-    JsonView submit(Submission submission, @Nullable Map<String, ?> objectIds) throws IOException {
-        Map<String, Object> request = new HashMap<>(Map.of(
-                "Origin", submission.origin(),
-                "Key", submission.key(),
-                "TimeoutSeconds", waiting.timeoutSeconds(),
-                "RemoveServices",
-                        plan.removals().stream().map(StackChange::name).toList(),
-                "Services",
-                        plan.changedServices().stream()
-                                .map(step -> Map.of("Spec", objects.spec(step), "RegistryAuth", step.registryAuth()))
-                                .toList()));
-        if (objectIds != null) {
-            request.put("Objects", objectIds);
-        }
-        if (!submission.safe()) {
-            request.put("Plain", true);
-            request.put("Detached", waiting.detach());
-            request.put("KeepFailed", !waiting.rollback());
-            request.put(
-                    "KeepFailedServices",
-                    plan.changedServices().stream()
-                            .filter(ServiceStep::keepsFailedUpdate)
-                            .map(ServiceStep::name)
-                            .toList());
-        }
-        return api.post(StackApi.stackPath(plan.name(), "updates"), request);
+    StackDeployment submit(Submission submission, @Nullable ObjectIds objectIds) throws IOException {
+        boolean plain = !submission.safe();
+        DeploymentRequest request = new DeploymentRequest(
+                plan.changedServices().stream()
+                        .map(step ->
+                                new DeploymentRequest.Service(new JsonView(objects.spec(step)), step.registryAuth()))
+                        .toList(),
+                plan.removals().stream().map(StackChange::name).toList(),
+                waiting.timeoutSeconds(),
+                submission.origin(),
+                submission.key(),
+                objectIds,
+                plain,
+                plain && waiting.detach(),
+                plain && !waiting.rollback(),
+                plan.changedServices().stream()
+                        .filter(step -> plain && step.keepsFailedUpdate())
+                        .map(ServiceStep::name)
+                        .toList());
+        return api.call(DeploymentRoutes.START.at(plan.name()).withBody(request));
     }
 
     /** Undoes the objects after a rejection. After any other error, the deployment may be running. */
@@ -81,7 +78,7 @@ public final class LeaderDeployment {
         return error;
     }
 
-    void follow(JsonView update, boolean removesObjects) throws IOException, InterruptedException {
+    void follow(StackDeployment update, boolean removesObjects) throws IOException, InterruptedException {
         DeploymentWatch watch = new DeploymentWatch(api, update, waiting, progress, plan, waiter);
         try {
             watch.awaitSubmission();
@@ -94,13 +91,13 @@ public final class LeaderDeployment {
 
     /** The same files resume following a deployment. Other files end it, if it has yet to change their services. */
     void joinActive() throws IOException, InterruptedException {
-        String id = waiter.report(plan.serviceNames()).text("Deployment");
-        JsonView update = id.isEmpty() ? JsonView.EMPTY : api.get("/skep/stack-updates/" + id);
-        if (!update.flag("Plain") || !update.text("Phase").matches("starting|reverting")) {
+        String id = waiter.report(plan.serviceNames()).deployment();
+        StackDeployment update = id.isEmpty() ? null : api.call(DeploymentRoutes.INSPECT.at(id));
+        if (update == null || !update.plain() || !update.isIn(Phase.STARTING, Phase.REVERTING)) {
             return;
         }
-        if (update.strings("Pending").stream().anyMatch(plan.serviceNames()::contains)) {
-            api.post(StackApi.stackPath(plan.name(), "cancel?abandon=true"), Map.of());
+        if (update.pending().stream().anyMatch(plan.serviceNames()::contains)) {
+            api.cancel(plan.name(), true);
         } else if (!waiting.detach()) {
             progress.accept("Following the deployment in progress");
             new DeploymentWatch(api, update, waiting, progress, null, waiter).awaitSuccess();

@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.stack.StackDeployment.Phase;
 import java.io.IOException;
 import java.util.List;
 
@@ -8,25 +9,25 @@ import java.util.List;
 public final class SafeUpdateFailedException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private final transient JsonView update;
+    private final transient StackDeployment update;
     private final transient List<String> log;
 
-    SafeUpdateFailedException(JsonView update, List<String> log) {
-        super("stack " + update.text("Stack") + ": " + update.text("Status")
-                + (update.list("Details").isEmpty() ? "" : ": " + String.join("; ", update.strings("Details"))));
+    SafeUpdateFailedException(StackDeployment update, List<String> log) {
+        super("stack " + update.stack() + ": " + update.status()
+                + (update.details().isEmpty() ? "" : ": " + String.join("; ", update.details())));
         this.update = update;
         this.log = List.copyOf(log);
     }
 
     /** Returns whether it failed before the new version ran, and the previous one is as healthy as before. */
     public boolean isAborted() {
-        return update.text("Phase").equals("aborted")
-                && !update.text("Error").isEmpty()
-                && update.text("RestartError").isEmpty();
+        return update.isIn(Phase.ABORTED)
+                && !update.error().isEmpty()
+                && update.restartError().isEmpty();
     }
 
     public String failedService() {
-        return update.text("FailedService");
+        return update.failedService();
     }
 
     /** Returns the last lines of the task that failed, if any. */

@@ -2,6 +2,9 @@ package io.skep.compose.deploy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.skep.apitypes.stack.DeploymentProgress;
+import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
+import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.http.ApiRequest;
@@ -29,7 +32,7 @@ public final class ServiceWaiter {
     /** Describes services as {@code GET /skep/stacks/{name}/progress} does. */
     @FunctionalInterface
     public interface Source {
-        JsonView report(List<String> names, String since) throws IOException;
+        DeploymentProgress report(List<String> names, String since) throws IOException;
     }
 
     private final StackApi api;
@@ -43,8 +46,9 @@ public final class ServiceWaiter {
         this(
                 api,
                 waiting,
-                (names, since) -> api.get(StackApi.stackPath(stack, "progress") + "?since=" + ApiRequest.encode(since)
-                        + "&services=" + ApiRequest.encode(String.join(",", names))));
+                (names, since) -> api.call(DeploymentRoutes.PROGRESS
+                        .at(stack)
+                        .withQuery(new DeploymentProgress.Query(since, String.join(",", names)))));
     }
 
     /** The timeout applies to all waits together. */
@@ -65,28 +69,26 @@ public final class ServiceWaiter {
     }
 
     /** Makes the failures of tasks count from a time of the managers' clock, rather than from the first report. */
-    void countFrom(String time) {
-        since = time;
+    void countFrom(Instant time) {
+        since = time.toString();
     }
 
-    JsonView report(List<String> names) throws IOException {
-        JsonView report = source.report(names, since);
-        since = report.text("Since");
+    DeploymentProgress report(List<String> names) throws IOException {
+        DeploymentProgress report = source.report(names, since);
+        since = report.since();
         return report;
     }
 
     /** Prints the statuses that have changed, and returns the services that are not healthy. */
-    List<JsonView> poll(List<String> names) throws IOException {
-        List<JsonView> services = report(names).list("Services");
-        for (JsonView service : services) {
-            String status = service.text("Status");
-            if (!status.equals(statuses.put(service.text("Name"), status))) {
-                waiting.status().accept(service.text("Name") + ": " + status);
+    List<ServiceState> poll(List<String> names) throws IOException {
+        List<ServiceState> services = report(names).services();
+        for (ServiceState service : services) {
+            String status = service.status();
+            if (!status.equals(statuses.put(service.name(), status))) {
+                waiting.status().accept(service.name() + ": " + status);
             }
         }
-        return services.stream()
-                .filter(service -> !service.text("Problem").isEmpty())
-                .toList();
+        return services.stream().filter(service -> !service.problem().isEmpty()).toList();
     }
 
     /** Waits until the named services are healthy, and returns an empty list, or else those that did not come up. */
@@ -98,27 +100,27 @@ public final class ServiceWaiter {
                         .until(_ -> outage.attempt(() -> poll(names)).flatMap(this::outcome));
     }
 
-    private Optional<List<Failure>> outcome(List<JsonView> unhealthy) {
-        if (unhealthy.isEmpty() || unhealthy.stream().anyMatch(service -> service.flag("Failed"))) {
+    private Optional<List<Failure>> outcome(List<ServiceState> unhealthy) {
+        if (unhealthy.isEmpty() || unhealthy.stream().anyMatch(service -> service.failed())) {
             return Optional.of(failures(unhealthy, false));
         }
         return waiting.clock().instant().isAfter(deadline) ? Optional.of(failures(unhealthy, true)) : Optional.empty();
     }
 
     /** Explains the services that have failed or wait for one that has. After a timeout, that is all of them. */
-    List<Failure> failures(List<JsonView> unhealthy, boolean timedOut) {
+    List<Failure> failures(List<ServiceState> unhealthy, boolean timedOut) {
         List<Failure> failures = new ArrayList<>();
-        boolean allBlocked = timedOut && unhealthy.stream().allMatch(service -> service.flag("Blocked"));
-        for (JsonView service : unhealthy) {
-            String name = service.text("Name");
-            String task = service.text("FailedTask");
-            boolean blocked = service.flag("Blocked") && !service.flag("Failed") && !allBlocked;
-            if (timedOut || blocked || service.flag("Failed") || !task.isEmpty()) {
+        boolean allBlocked = timedOut && unhealthy.stream().allMatch(service -> service.blocked());
+        for (ServiceState service : unhealthy) {
+            String name = service.name();
+            String task = service.failedTask();
+            boolean blocked = service.blocked() && !service.failed() && !allBlocked;
+            if (timedOut || blocked || service.failed() || !task.isEmpty()) {
                 boolean explain = !blocked
                         && failures.stream().filter(each -> !each.blocked()).count() < EXPLAINED_MAX;
                 failures.add(new Failure(
                         name,
-                        (timedOut ? "timed out: " : "") + cause(service.text("Problem")),
+                        (timedOut ? "timed out: " : "") + cause(service.problem()),
                         blocked,
                         explain ? why(name) : JsonView.EMPTY,
                         task,

@@ -1,5 +1,10 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.ErrorResponse;
+import io.skep.apitypes.cluster.ClusterRoutes;
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackDeployment;
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiClient;
@@ -33,9 +38,9 @@ public final class StackApi extends ApiClient {
     }
 
     /** Returns the deployments of a stack, newest first; none on a manager that does not know them. */
-    List<JsonView> deployments(String stack) throws IOException {
+    List<StackDeployment> deployments(String stack) throws IOException {
         try {
-            return list("/skep/stack-updates?stack=" + ApiRequest.encode(stack));
+            return call(DeploymentRoutes.LIST.at().withQuery(new StackDeployment.ListQuery(stack)));
         } catch (ApiStatusException e) {
             if (isUnsupported(e)) {
                 return List.of();
@@ -46,7 +51,7 @@ public final class StackApi extends ApiClient {
 
     public void requireSafeUpdates(String stack) throws IOException {
         try {
-            var _ = list("/skep/stack-updates?stack=" + ApiRequest.encode(stack));
+            var _ = call(DeploymentRoutes.LIST.at().withQuery(new StackDeployment.ListQuery(stack)));
         } catch (ApiStatusException e) {
             throw isUnsupported(e) ? new IOException("this manager does not support safe updates; upgrade Skep", e) : e;
         }
@@ -55,7 +60,7 @@ public final class StackApi extends ApiClient {
     /** Returns the lowest feature level of the managers; 0 if they are too old to report one. */
     int featureLevel() throws IOException {
         try {
-            return (int) get("/skep/features").number("Level");
+            return call(ClusterRoutes.FEATURES.at()).level();
         } catch (ApiStatusException e) {
             if (isUnsupported(e)) {
                 return 0;
@@ -66,11 +71,11 @@ public final class StackApi extends ApiClient {
 
     /** Earlier releases lack the endpoint, and deny unknown ones to operators. */
     static boolean isUnsupported(ApiStatusException e) {
-        return e.status() == 501 || e.status() == 403;
+        return e.code() == ErrorCode.UNKNOWN_ROUTE || e.status() == 501 || e.status() == 403;
     }
 
-    static String stackPath(String stack, String action) {
-        return "/skep/stacks/" + ApiRequest.encode(stack) + "/" + action;
+    StackDeployment cancel(String stack, boolean abandon) throws IOException {
+        return call(DeploymentRoutes.CANCEL.at(stack).withQuery(new StackDeployment.CancelQuery(abandon)));
     }
 
     TaskEvents followTasks(List<JsonView> services) throws IOException {
@@ -91,8 +96,7 @@ public final class StackApi extends ApiClient {
                 return send(ApiRequest.post(path + "/update?version=" + version + query, spec)
                         .withRegistryAuth(registryAuth));
             } catch (ApiStatusException e) {
-                if (attempt == UPDATE_ATTEMPTS_MAX
-                        || !String.valueOf(e.getMessage()).contains("update out of sequence")) {
+                if (attempt == UPDATE_ATTEMPTS_MAX || e.code() != ErrorCode.VERSION_CONFLICT) {
                     throw e;
                 }
             }
@@ -100,13 +104,9 @@ public final class StackApi extends ApiClient {
     }
 
     private static ApiStatusException rejection(int status, byte[] response) {
-        String message;
-        try {
-            message = JsonView.read(response).text("message");
-        } catch (IOException e) {
-            message = "";
-        }
-        if (status == 404 && message.equals("page not found")) {
+        ErrorResponse error = ErrorResponse.parse(response);
+        String message = error.message();
+        if (error.codeFor(status) == ErrorCode.UNKNOWN_ROUTE) {
             return new ApiStatusException(
                     501,
                     "the daemon does not support skep stack: it is not Skep, or an older version; upgrade it, or use docker stack deploy");

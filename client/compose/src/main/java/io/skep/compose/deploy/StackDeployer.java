@@ -1,12 +1,12 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.stack.DeploymentRequest.ObjectIds;
+import io.skep.apitypes.stack.StackDeployment;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -78,11 +78,11 @@ public final class StackDeployer {
      * @return whether a deployment with that key exists; if it failed, this throws as {@link #deploy} does
      */
     public boolean resume(String stack, String key, Waiting waiting) throws IOException, InterruptedException {
-        for (JsonView update : api.deployments(stack)) {
-            if (!key.isEmpty() && update.text("Key").equals(key)) {
+        for (StackDeployment update : api.deployments(stack)) {
+            if (!key.isEmpty() && update.key().equals(key)) {
                 new DeploymentWatch(api, update, waiting, progress).awaitSuccess();
                 return true;
-            } else if (!update.flag("Finished")) {
+            } else if (!update.finished()) {
                 progress.accept("Waiting for another update of stack " + stack);
                 new DeploymentWatch(api, update, waiting, progress).awaitEnd();
             }
@@ -110,10 +110,9 @@ public final class StackDeployer {
             deployment.awaitAllServices();
             return;
         }
-        JsonView update;
+        StackDeployment update;
         try {
-            update = deployment.submit(
-                    submission, Map.of("Created", objects.createdIds(), "Replaced", legacy.recordIds(plan.name())));
+            update = deployment.submit(submission, new ObjectIds(objects.createdIds(), legacy.recordIds(plan.name())));
         } catch (ApiStatusException e) {
             if (level < ALL_DEPLOYMENTS_LEVEL
                     && !submission.safe()

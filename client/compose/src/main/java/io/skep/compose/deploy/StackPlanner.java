@@ -2,7 +2,12 @@ package io.skep.compose.deploy;
 
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
+import static java.util.Objects.requireNonNullElse;
 
+import io.skep.apitypes.cluster.ClusterRoutes;
+import io.skep.apitypes.stack.StackCheckRequest;
+import io.skep.apitypes.stack.StackCheckResult;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
@@ -68,12 +73,12 @@ public final class StackPlanner {
             specs.put(service.text("Spec", "Name"), service.at("Spec"));
         }
         try {
-            boolean upgraded = api.get("/skep/features").number("Level") >= DeployedStack.LEVEL;
+            boolean upgraded = api.call(ClusterRoutes.FEATURES.at()).level() >= DeployedStack.LEVEL;
             JsonView policy = api.get("/skep/volume-policy");
             return new DeployedStack(specs, upgraded, pinnedByPolicy(policy), earlier(api, stack, policy));
         } catch (ApiStatusException e) {
-            // Earlier releases lack the endpoint, and deny unknown ones to operators.
-            if (e.status() != 501 && e.status() != 403) {
+
+            if (!StackApi.isUnsupported(e)) {
                 throw e;
             }
             return new DeployedStack(specs, false, Set.of());
@@ -85,7 +90,7 @@ public final class StackPlanner {
         try {
             mounts = api.get("/skep/data?stack=" + ApiRequest.encode(stack)).list("Mounts");
         } catch (ApiStatusException e) {
-            if (e.status() != 501 && e.status() != 403) {
+            if (!StackApi.isUnsupported(e)) {
                 throw e;
             }
             mounts = List.of();
@@ -149,8 +154,8 @@ public final class StackPlanner {
         }
         diagnostics.requireNoErrors();
 
-        JsonView dryRun = dryRun(removals, networks, data, candidates);
-        List<JsonView> results = dryRun.list("Services");
+        StackCheckResult dryRun = dryRun(removals, networks, data, candidates);
+        List<StackCheckResult.Service> results = dryRun.services();
         List<ServiceStep> services = new ArrayList<>();
         for (int i = 0; i < candidates.size(); i++) {
             Candidate candidate = candidates.get(i);
@@ -241,57 +246,51 @@ public final class StackPlanner {
     }
 
     /** Returns the response, which has one result for each service. */
-    private JsonView dryRun(
+    private StackCheckResult dryRun(
             List<StackChange> removals,
             List<NetworkStep> networks,
             Map<String, DataStep> data,
             List<Candidate> candidates)
             throws IOException {
-        Map<String, Object> request = new HashMap<>();
-        Map<String, ComposeNode> origins = new HashMap<>();
-        request.put("Paths", DataWarnings.paths(stack));
-        request.put("RemoveServices", removals.stream().map(StackChange::name).toList());
-        request.put(
-                "Networks",
+        StackCheckRequest request = new StackCheckRequest(
+                removals.stream().map(StackChange::name).toList(),
                 networks.stream()
                         .filter(step -> step.change().action() == Action.CREATE)
-                        .map(step -> step.network().spec())
-                        .toList());
-        for (DataKind kind : DataKind.values()) {
-            request.put(
-                    kind.field("s"),
-                    data.values().stream()
-                            .filter(step ->
-                                    step.data().kind() == kind && step.id().isEmpty())
-                            .map(step -> SpecEdits.with(step.data().spec(), ONE_BYTE, "Data"))
-                            .toList());
-        }
-        request.put(
-                "Services",
+                        .map(step -> new JsonView(step.network().spec()))
+                        .toList(),
+                creations(data, DataKind.SECRET),
+                creations(data, DataKind.CONFIG),
                 candidates.stream()
-                        .map(each -> Map.of(
-                                "ID", each.deployed().text("ID"),
-                                "Spec",
-                                        SpecEdits.withIds(
-                                                each.spec(),
-                                                (kind, name) ->
-                                                        step(data, kind, name).id()),
-                                "RegistryAuth", each.registryAuth()))
-                        .toList());
+                        .map(each -> new StackCheckRequest.Service(
+                                each.deployed().text("ID"),
+                                new JsonView(SpecEdits.withIds(
+                                        each.spec(),
+                                        (kind, name) -> step(data, kind, name).id())),
+                                each.registryAuth()))
+                        .toList(),
+                DataWarnings.paths(stack));
+        Map<String, ComposeNode> origins = new HashMap<>();
         networks.forEach(step ->
                 origins.put("network " + step.network().name(), step.network().origin()));
         data.forEach((key, step) -> origins.put(key, step.data().origin()));
         stack.services().forEach(service -> origins.put("service " + service.name(), service.origin()));
 
-        JsonView response = api.post("/skep/stacks/check", request);
-        for (JsonView error : response.list("Errors")) {
-            String object = error.text("Kind") + " " + error.text("Name");
+        StackCheckResult response = api.call(StackRoutes.CHECK.at().withBody(request));
+        for (StackCheckResult.Rejection error : response.errors()) {
+            String object = error.kind() + " " + error.name();
             diagnostics.error(
                     origins.getOrDefault(object, stack.origin()),
-                    "the cluster rejects " + object + ": " + error.text("Message"));
+                    "the cluster rejects " + object + ": " + error.message());
         }
         diagnostics.requireNoErrors();
         return response;
+    }
+
+    private static List<JsonView> creations(Map<String, DataStep> data, DataKind kind) {
+        return data.values().stream()
+                .filter(step -> step.data().kind() == kind && step.id().isEmpty())
+                .map(step -> new JsonView(SpecEdits.with(step.data().spec(), ONE_BYTE, "Data")))
+                .toList();
     }
 
     private static DataStep step(Map<String, DataStep> data, DataKind kind, String name) {
@@ -315,11 +314,12 @@ public final class StackPlanner {
     }
 
     private ServiceStep update(
-            Candidate candidate, DeployedService current, JsonView result, Map<String, DataStep> data)
+            Candidate candidate, DeployedService current, StackCheckResult.Service result, Map<String, DataStep> data)
             throws IOException {
         Map<String, Object> spec = candidate.spec();
-        JsonView before = result.at("Service", "PreviousSpec");
-        JsonView after = result.at("Service", "Spec");
+        JsonView stored = requireNonNullElse(result.service(), JsonView.EMPTY);
+        JsonView before = stored.at("PreviousSpec");
+        JsonView after = stored.at("Spec");
         // Show the names of changed files instead of the digests of their mounts.
         List<Field> changedFiles = files.changes(candidate.service().spec(), current.spec());
         List<Field> fields = new ArrayList<>(
@@ -327,7 +327,7 @@ public final class StackPlanner {
                         ? SpecDiff.between(before, after)
                         : SpecDiff.between(FileShipper.withoutDigests(before), FileShipper.withoutDigests(after)));
         fields.addAll(changedFiles);
-        if (fields.isEmpty() && result.flag("Changed")) {
+        if (fields.isEmpty() && result.changed()) {
             fields.add(new Field(candidate.registryAuth().isEmpty() ? "Labels" : "RegistryAuth", "", "new value"));
         }
         // Any update reruns a job, so defer changes to these labels until its next run.
@@ -359,13 +359,11 @@ public final class StackPlanner {
         }
         List<String> restarted = fields.isEmpty()
                 ? List.of()
-                : result.list(replacesAll ? "Tasks" : "ReplacedTasks").stream()
-                        .map(JsonView::text)
-                        .toList();
-        for (JsonView target : result.list("DiscardedVolumes")) {
+                : requireNonNullElse(replacesAll ? result.tasks() : result.replacedTasks(), List.of());
+        for (String target : requireNonNullElse(result.discardedVolumes(), List.<String>of())) {
             diagnostics.note(
                     candidate.service().origin(),
-                    "the update discards the data in " + target.text()
+                    "the update discards the data in " + target
                             + ", a volume that only the image declares; list that path in"
                             + " the label io.skep.backup.mounts to keep it, or in io.skep.backup.disposable");
         }

@@ -1,13 +1,19 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.stack.DataRollbackRequest;
+import io.skep.apitypes.stack.DeploymentHistory;
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.stack.StackDeployment.Phase;
+import io.skep.apitypes.stack.StackRollbackRequest;
 import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -29,35 +35,33 @@ public final class StackRollback {
         this.progress = progress;
     }
 
-    /** Returns the deployment in progress, or an empty view. */
-    public JsonView active() throws IOException {
+    /** Returns the deployment in progress. */
+    public Optional<StackDeployment> active() throws IOException {
         return api.deployments(stack).stream()
-                .filter(update -> !update.flag("Finished"))
-                .findFirst()
-                .orElse(JsonView.EMPTY);
+                .filter(update -> !update.finished())
+                .findFirst();
     }
 
     /** Undoes or abandons the deployment in progress, and returns its status in words. */
     public String cancel(boolean abandon) throws IOException, InterruptedException {
-        JsonView update = api.post(StackApi.stackPath(stack, "cancel?abandon=" + abandon), Map.of());
-        JsonView ended = waiting.detach() ? update : watch(update).awaitEnd();
-        ended.strings("Notes").forEach(progress);
-        if (ended.flag("Plain")
-                && (ended.text("Phase").equals("superseded")
-                        || !ended.text("RestartError").isEmpty())) {
+        StackDeployment update = api.cancel(stack, abandon);
+        StackDeployment ended = waiting.detach() ? update : watch(update).awaitEnd();
+        ended.notes().forEach(progress);
+        if (ended.plain()
+                && (ended.isIn(Phase.SUPERSEDED) || !ended.restartError().isEmpty())) {
             throw new SafeUpdateFailedException(ended, List.of());
         }
-        return ended.text("Status");
+        return ended.status();
     }
 
     /**
-     * Returns a stack's deployments and copies.
+     * Returns a stack's {@link DeploymentHistory} as the manager has sent it.
      *
      * @param quick whether to omit the volumes that restores have set aside, for which the nodes are asked
      */
     public static JsonView history(StackApi api, String stack, boolean quick) throws IOException {
         try {
-            return api.get(StackApi.stackPath(stack, "history?quick=" + quick));
+            return api.json(DeploymentRoutes.HISTORY.at(stack).withQuery(new DeploymentHistory.Query(quick)));
         } catch (ApiStatusException e) {
             throw explained(api, e);
         }
@@ -72,40 +76,38 @@ public final class StackRollback {
      * Submits a return to a deployment of the history.
      *
      * @param number null to undo the last deployment, or with the data, the last safe update
-     * @return the rollback, or an empty object if the stack has those specs already
+     * @return the rollback, or null if the stack has those specs already
      */
-    public JsonView submit(@Nullable Long number, boolean data, RegistryLogins logins) throws IOException {
+    public @Nullable StackDeployment submit(@Nullable Long number, boolean data, RegistryLogins logins)
+            throws IOException {
         Map<String, String> auths = new TreeMap<>();
         for (JsonView service : api.list("services", stack)) {
             String image = service.text("Spec", SpecEdits.TASK, SpecEdits.CONTAINER, "Image");
             auths.put(UpdatedImages.repository(image), logins.headerFor(image));
         }
         auths.values().removeIf(String::isEmpty);
-        Map<String, Object> request =
-                new TreeMap<>(Map.of("Data", data, "RegistryAuths", auths, "TimeoutSeconds", waiting.timeoutSeconds()));
-        if (number != null) {
-            request.put("To", number);
-        }
-        JsonView update;
+        StackRollbackRequest request = new StackRollbackRequest(number, data, auths, waiting.timeoutSeconds());
+        StackDeployment update;
         try {
-            update = api.post(StackApi.stackPath(stack, "rollbacks"), request);
+            update = api.call(DeploymentRoutes.ROLL_BACK.at(stack).withBody(request));
         } catch (ApiStatusException e) {
             throw explained(api, e);
         }
-        if (update.has("ID")) {
-            // That record describes a deployment that is no longer the last.
-            legacy.deleteRecord(stack);
+        if (update.id().isEmpty()) {
+            return null;
         }
+        // That record describes a deployment that is no longer the last.
+        legacy.deleteRecord(stack);
         return update;
     }
 
     /** Follows a rollback unless it is detached, and returns its last state. */
-    public JsonView await(JsonView update) throws IOException, InterruptedException {
+    public StackDeployment await(StackDeployment update) throws IOException, InterruptedException {
         if (waiting.detach()) {
             return update;
         }
-        JsonView ended = watch(update).awaitSuccess();
-        ended.strings("KeptVolumes")
+        StackDeployment ended = watch(update).awaitSuccess();
+        ended.keptVolumes()
                 .forEach(name -> progress.accept("To delete the replaced data, run: skep volume rm " + name));
         return ended;
     }
@@ -124,18 +126,18 @@ public final class StackRollback {
     /** Restores the specs and data from before the last safe update, as managers without a history do. */
     public void restoreData() throws IOException, InterruptedException {
         api.requireSafeUpdates(stack);
-        JsonView update =
-                api.post(StackApi.stackPath(stack, "rollback"), Map.of("TimeoutSeconds", waiting.timeoutSeconds()));
+        StackDeployment update = api.call(
+                DeploymentRoutes.ROLL_BACK_DATA.at(stack).withBody(new DataRollbackRequest(waiting.timeoutSeconds())));
         progress.accept("Returning to the state before the update of "
-                + Instant.parse(api.get("/skep/stack-updates/" + update.text("Undoes"))
-                                .text("StartedAt"))
+                + api.call(DeploymentRoutes.INSPECT.at(update.undoes()))
+                        .startedAt()
                         .truncatedTo(ChronoUnit.SECONDS));
         // That record may describe a later version, which must not meet the restored data.
         legacy.deleteRecord(stack);
         var _ = await(update);
     }
 
-    private DeploymentWatch watch(JsonView update) {
+    private DeploymentWatch watch(StackDeployment update) {
         return new DeploymentWatch(api, update, waiting, progress);
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;
@@ -120,7 +121,7 @@ public final class StackVolumes {
             mounts = api.get("/skep/data").list("Mounts");
         } catch (ApiStatusException e) {
             // An earlier release remembers no data.
-            if (e.status() != 501) {
+            if (e.code() != ErrorCode.UNKNOWN_ROUTE) {
                 throw e;
             }
             return;

@@ -3,6 +3,9 @@ package io.skep.compose.legacy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
+import io.skep.apitypes.stack.StackCheckRequest;
+import io.skep.apitypes.stack.StackCheckResult;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.DataPlanner;
 import io.skep.compose.deploy.DeployFailedException.Failure;
@@ -123,22 +126,24 @@ final class RecordedRollback {
     }
 
     private void check(List<ServiceEntry> services) throws IOException {
-        List<Object> specs = new ArrayList<>();
+        List<StackCheckRequest.Service> specs = new ArrayList<>();
         for (ServiceEntry entry : services) {
             if (!entry.wasAdded()) {
                 JsonView service = service(entry);
-                specs.add(Map.of("ID", service.text("ID"), "Spec", withCurrentVersions(entry.spec(), service)));
+                specs.add(new StackCheckRequest.Service(
+                        service.text("ID"), new JsonView(withCurrentVersions(entry.spec(), service)), ""));
             }
         }
         List<String> removed = services.stream()
                 .filter(ServiceEntry::wasAdded)
                 .map(ServiceEntry::name)
                 .toList();
-        List<JsonView> errors = api.post("/skep/stacks/check", Map.of("RemoveServices", removed, "Services", specs))
-                .list("Errors");
+        StackCheckRequest request = new StackCheckRequest(removed, List.of(), List.of(), List.of(), specs, List.of());
+        List<StackCheckResult.Rejection> errors =
+                api.call(StackRoutes.CHECK.at().withBody(request)).errors();
         if (!errors.isEmpty()) {
-            JsonView error = errors.getFirst();
-            throw refusal("the cluster rejects service " + error.text("Name") + ": " + error.text("Message"));
+            StackCheckResult.Rejection error = errors.getFirst();
+            throw refusal("the cluster rejects service " + error.name() + ": " + error.message());
         }
     }
 

@@ -2,6 +2,8 @@ package io.skep.compose.legacy;
 
 import static io.skep.compose.deploy.DeployedService.state;
 
+import io.skep.apitypes.stack.DeploymentProgress;
+import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployedService;
@@ -52,25 +54,24 @@ final class TaskCounts implements ServiceWaiter.Source {
     }
 
     @Override
-    public JsonView report(List<String> names, String since) throws IOException {
+    public DeploymentProgress report(List<String> names, String since) throws IOException {
         Map<String, DeployedService> services = DeployedService.list(api, stack);
-        List<Map<String, Object>> entries = new ArrayList<>();
+        List<ServiceState> entries = new ArrayList<>();
         for (String name : names) {
             DeployedService service = services.get(name);
             if (service != null) {
                 entries.add(describe(name, service));
             }
         }
-        List<JsonView> views = entries.stream().map(JsonView::new).toList();
         // A task may fail only because another service is not up yet.
-        boolean forgiven = views.stream()
-                .anyMatch(entry -> !entry.text("Problem").isEmpty()
-                        && !entry.flag("Failed")
-                        && !entry.flag("Blocked")
-                        && entry.text("FailedTask").isEmpty());
-        if (cameUp.addAll(views.stream()
-                .filter(entry -> entry.text("Problem").isEmpty())
-                .map(entry -> entry.text("Name"))
+        boolean forgiven = entries.stream()
+                .anyMatch(entry -> !entry.problem().isEmpty()
+                        && !entry.failed()
+                        && !entry.blocked()
+                        && entry.failedTask().isEmpty());
+        if (cameUp.addAll(entries.stream()
+                .filter(entry -> entry.problem().isEmpty())
+                .map(entry -> entry.name())
                 .toList())) {
             forgiven = true;
             services.values().stream()
@@ -79,12 +80,13 @@ final class TaskCounts implements ServiceWaiter.Source {
                     .forEach(task -> forgivenTasks.add(task.text("ID")));
         }
         if (forgiven) {
-            entries.forEach(entry -> entry.remove("Failed"));
+            entries.replaceAll(entry -> new ServiceState(
+                    entry.name(), entry.status(), entry.problem(), false, entry.blocked(), entry.failedTask()));
         }
-        return new JsonView(Map.of("Services", entries));
+        return new DeploymentProgress("", "", entries);
     }
 
-    private Map<String, Object> describe(String name, DeployedService service) {
+    private ServiceState describe(String name, DeployedService service) {
         String restart = service.spec().text(SpecEdits.TASK, "RestartPolicy", "Condition");
         boolean mayComplete = service.isJob()
                 || restart.matches("none|on-failure")
@@ -133,19 +135,13 @@ final class TaskCounts implements ServiceWaiter.Source {
                 .count();
         JsonView last = failed.isEmpty() ? JsonView.EMPTY : failed.getLast();
         String error = state(last).equals("complete") ? "it exited with 0" : last.text("Status", "Err");
-        return new HashMap<>(Map.of(
-                "Name",
+        return new ServiceState(
                 name,
-                "Status",
                 status,
-                "Problem",
                 healthy ? "" : failed.isEmpty() ? status : "failed: " + error,
-                "Failed",
                 gaveUp || (up.size() < wanted && crashes >= FAILURES_MAX * (wanted - up.size())),
-                "Blocked",
                 obstacle.startsWith("waiting for"),
-                "FailedTask",
-                last.text("ID")));
+                last.text("ID"));
     }
 
     private boolean isStable(DeployedService service, JsonView task) {

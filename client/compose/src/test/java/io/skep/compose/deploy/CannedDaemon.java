@@ -12,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.URLDecoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -68,7 +69,7 @@ public final class CannedDaemon implements EngineConnection.Dialer {
     }
 
     private byte[] handle(String request) {
-        String path = request.split("[ ?]", 3)[1];
+        String path = URLDecoder.decode(request.split("[ ?]", 3)[1], UTF_8);
         requestBodies.put(path, request.split("\r\n\r\n", 2)[1]);
         if (!request.startsWith("GET ")) {
             changes.add(request.substring(0, request.indexOf(" HTTP/")));

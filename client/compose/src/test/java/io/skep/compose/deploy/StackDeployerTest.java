@@ -404,7 +404,7 @@ class StackDeployerTest {
 
         assertThatIOException().isThrownBy(() -> deploy(false)).withMessage(message);
         assertThatIOException().isThrownBy(() -> rollback(false).restoreData()).withMessage(message);
-        assertThat(rollback(false).active().has()).isFalse();
+        assertThat(rollback(false).active()).isEmpty();
         assertThat(daemon.changes()).isEmpty();
     }
 
@@ -416,8 +416,8 @@ class StackDeployerTest {
                 response(200, "[{Finished: true}, {}]"),
                 response(503, "{message: no leader}"));
 
-        assertThat(rollback(false).active().has()).isFalse();
-        assertThat(rollback(false).active().has()).isTrue();
+        assertThat(rollback(false).active()).isEmpty();
+        assertThat(rollback(false).active()).isPresent();
         assertThatIOException().isThrownBy(() -> rollback(false).active()).withMessage("no leader");
     }
 
@@ -484,7 +484,6 @@ class StackDeployerTest {
         assertThat(rollback(false).cancel(false)).isEqualTo("rolled_back");
         assertThat(rollback(true).cancel(true)).isEqualTo("stopping");
         assertThat(daemon.changes())
-                .containsExactly(
-                        "POST /skep/stacks/app/cancel?abandon=false", "POST /skep/stacks/app/cancel?abandon=true");
+                .containsExactly("POST /skep/stacks/app/cancel", "POST /skep/stacks/app/cancel?abandon=true");
     }
 }

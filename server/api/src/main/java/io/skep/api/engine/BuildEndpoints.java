@@ -10,7 +10,10 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.Router.InputMode;
 import io.skep.api.http.TimeParameters;
+import io.skep.apitypes.stack.DirectoryBuildRequest;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.builder.BuildCacheFilter;
 import io.skep.builder.ClassicBuild;
 import io.skep.builder.buildkit.BuildKitServer;
@@ -69,7 +72,7 @@ public final class BuildEndpoints {
     public void addTo(Router router) {
         router.addStreamed("POST", "/build", this::build);
         router.add("POST", "/build/prune", this::prune);
-        router.add("POST", "/skep/build", this::buildDirectories);
+        router.add(StackRoutes.BUILD, InputMode.WHOLE, call -> buildDirectories(call.body()));
         addBuildKitEndpoints(router);
     }
 
@@ -201,34 +204,33 @@ public final class BuildEndpoints {
     }
 
     /** Builds from this node's directories, which an administrator could also mount into a container. */
-    private Reply buildDirectories(Call call) throws InterruptedException {
-        JsonIn body = call.json();
-        if (body.text("Name").isEmpty()) {
+    private Reply buildDirectories(DirectoryBuildRequest body) throws InterruptedException {
+        if (body.name().isEmpty()) {
             throw new ApiException(400, "missing Name: expected the image to push");
         }
         Map<String, Path> directories = new HashMap<>();
-        body.map("Directories").forEach((name, path) -> {
+        body.directories().forEach((name, path) -> {
             if (!path.startsWith("/") || path.contains("\0")) {
                 throw new ApiException(400, "invalid directory \"" + name + "\": expected an absolute path");
             }
             directories.put(name, Path.of(path));
         });
         Map<String, ByteString> secrets = new HashMap<>();
-        body.objects("Secrets").forEach(secret -> secrets.put(secret.text("ID"), secret.bytes("Data")));
+        body.secrets().forEach(secret -> secrets.put(secret.id(), secret.data()));
         Map<String, CredentialsResponse> logins = new HashMap<>();
-        for (JsonIn login : body.objects("Logins")) {
+        for (DirectoryBuildRequest.Login login : body.logins()) {
             logins.put(
-                    login.text("Host"),
+                    login.host(),
                     CredentialsResponse.newBuilder()
-                            .setUsername(login.text("Username"))
-                            .setSecret(login.text("Secret"))
+                            .setUsername(login.username())
+                            .setSecret(login.secret())
                             .build());
         }
         DirectoryBuild build = new DirectoryBuild(
-                body.text("Name"),
-                body.map("Options"),
-                body.bytes("Dockerfile"),
-                body.bytes("IgnoreFile"),
+                body.name(),
+                body.options(),
+                body.dockerfile(),
+                body.ignoreFile(),
                 new DirectorySession(directories, secrets, logins));
         BuildKitServer server;
         try {

@@ -12,6 +12,8 @@ import io.skep.api.http.Router;
 import io.skep.api.http.TimeParameters;
 import io.skep.api.json.ImageInspectJson;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.stack.DeclaredVolumes;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.ApiVersion;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.Config;
@@ -65,7 +67,9 @@ public final class ImageEndpoints {
         router.add("POST", "/images/{name...}/tag", this::tag);
         router.add("DELETE", "/images/{name...}", this::remove);
         router.add("GET", "/distribution/{name...}/json", this::distribution);
-        router.add("GET", "/skep/image-volumes/{name...}", this::volumes);
+        router.add(
+                StackRoutes.IMAGE_VOLUMES,
+                call -> volumes(call.raw(), call.query().offline()));
         router.add("POST", "/auth", this::login);
         router.add("POST", "/commit", this::commit);
     }
@@ -289,10 +293,10 @@ public final class ImageEndpoints {
     }
 
     /** A Skep extension: the paths that an image of this node, another node or a registry declares as volumes. */
-    private Reply volumes(Call call) throws InterruptedException {
+    private DeclaredVolumes volumes(Call call, boolean offline) throws InterruptedException {
         String name = call.path("name");
         List<String> paths;
-        if (call.flag("offline") || images().queries().has(name)) {
+        if (offline || images().queries().has(name)) {
             paths = images().queries().inspect(name, "", false).getConfig().getVolumesList();
         } else {
             try (RemoteImage image = images().distribution().open(name, auth(call), false)) {
@@ -301,7 +305,7 @@ public final class ImageEndpoints {
                 throw new ApiException(404, "failed to read image " + name + ": " + e.getMessage());
             }
         }
-        return Reply.json(JsonOut.object(out -> out.texts("Volumes", paths)));
+        return new DeclaredVolumes(paths);
     }
 
     private Reply load(Call call) throws InterruptedException {

@@ -4,6 +4,8 @@ import io.skep.api.http.ErrorMapper;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseStream;
+import io.skep.apitypes.json.JsonEncoder;
+import io.skep.apitypes.stack.BuildOutputLine;
 import io.skep.builder.buildkit.remote.RemoteBuildScheduler.NodesLostException;
 import io.skep.builder.plan.BuildException;
 import io.skep.common.EngineException;
@@ -11,7 +13,6 @@ import io.skep.image.ImageProgress;
 import io.skep.image.oci.ContentDescriptor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -135,8 +136,10 @@ final class ProgressReply {
                     out.text("progress", bar(current, total));
                     out.text("id", id);
                 }
-                case ImageProgress.Output(String text) -> out.text("stream", text);
-                case ImageProgress.Built(String id) -> out.tree("aux", Map.of("ID", id));
+                case ImageProgress.Output(String text) ->
+                    JsonEncoder.object(BuildOutputLine.output(text)).forEach(out::tree);
+                case ImageProgress.Built(String id) ->
+                    JsonEncoder.object(BuildOutputLine.built(id)).forEach(out::tree);
                 case ImageProgress.PushedInsteadOfIndex(ContentDescriptor index, ContentDescriptor manifest) -> {
                     out.tree("progressDetail", Map.of());
                     out.tree(
@@ -163,18 +166,9 @@ final class ProgressReply {
                 yield ErrorMapper.internalError(cause);
             }
         };
-        Map<String, Object> detail = new LinkedHashMap<>();
-        if (cause instanceof BuildException failed && failed.exitCode() != 0) {
-            detail.put("code", failed.exitCode());
-        }
-        if (NodesLostException.caused(cause)) {
-            detail.put("nodeLost", true);
-        }
-        detail.put("message", message);
-        return withLineEnd(JsonOut.object(out -> {
-            out.tree("errorDetail", detail);
-            out.text("error", message);
-        }));
+        int exitCode = cause instanceof BuildException failed ? failed.exitCode() : 0;
+        return withLineEnd(JsonOut.of(BuildOutputLine.failed(
+                new BuildOutputLine.Failure(exitCode, NodesLostException.caused(cause), message))));
     }
 
     private static byte[] withLineEnd(byte[] json) {

@@ -3,17 +3,20 @@ package io.skep.api.swarm;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.NetworkJson;
 import io.skep.api.json.SecretJson;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.DataChangeCheck;
+import io.skep.apitypes.stack.StackCheckRequest;
+import io.skep.apitypes.stack.StackCheckResult;
+import io.skep.apitypes.stack.StackCheckResult.Rejection;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.common.ApiVersion;
+import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.control.data.DataChange;
 import io.skep.control.model.CommandException;
@@ -44,16 +47,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** {@code POST /skep/stacks/check}: runs the requests of a stack's deployment as a dry run. */
 public final class StackCheckEndpoints {
-    static final int OBJECTS_MAX = 5000;
+    private static final int OBJECTS_MAX = 5000;
 
     private final ClusterProvider clusterProvider;
     private final DataChangeCheck dataChanges;
-
-    private record Rejection(String kind, String name, String message) {}
 
     public StackCheckEndpoints(ClusterProvider clusterProvider, DataChangeCheck dataChanges) {
         this.clusterProvider = clusterProvider;
@@ -61,36 +63,29 @@ public final class StackCheckEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("POST", "/skep/stacks/check", this::check);
+        router.add(StackRoutes.CHECK, call -> check(call.body(), call.raw().version()));
     }
 
-    private Reply check(Call call) throws InterruptedException {
-        JsonIn in = call.json();
-        int count = in.texts("RemoveServices").size()
-                + Stream.of("Networks", "Secrets", "Configs", "Services")
-                        .mapToInt(name -> in.objects(name).size())
-                        .sum();
+    private StackCheckResult check(StackCheckRequest in, ApiVersion version) throws InterruptedException {
+        int count = Stream.of(in.removeServices(), in.networks(), in.secrets(), in.configs(), in.services())
+                .mapToInt(List::size)
+                .sum();
         if (count > OBJECTS_MAX) {
             throw new ApiException(
                     400, "the stack exceeds the limit of " + OBJECTS_MAX + " objects; split it into several");
         }
-        Check check = new Check(clusterProvider.cluster().dryRun(Instant.now()), call.version());
+        Check check = new Check(clusterProvider.cluster().dryRun(Instant.now()), version);
         ClusterState visible = check.dryRun.state();
         check.run(in);
         // Only a stack that the caller may deploy reveals anything about its data.
         List<Service> services = check.rejections.isEmpty() ? check.services : List.of();
         List<DataChangeCheck.Warning> warnings = dataChanges.ofStack(visible, services);
-        Set<String> paths = dataChanges.pathsWithFiles(mountedPaths(services, in.texts("Paths")));
-        return Reply.json(JsonOut.object(out -> {
-            out.array("Errors", check.rejections, (item, rejection) -> {
-                item.text("Kind", rejection.kind());
-                item.text("Name", rejection.name());
-                item.text("Message", rejection.message());
-            });
-            out.array("Services", check.results, (item, result) -> result.accept(item));
-            out.array("DataChanges", warnings, StackCheckEndpoints::write);
-            out.texts("PathsWithFiles", paths);
-        }));
+        Set<String> paths = dataChanges.pathsWithFiles(mountedPaths(services, in.paths()));
+        return new StackCheckResult(
+                check.rejections,
+                check.results,
+                warnings.stream().map(StackCheckEndpoints::describe).toList(),
+                List.copyOf(paths));
     }
 
     private static Set<String> mountedPaths(List<Service> services, List<String> paths) {
@@ -102,22 +97,30 @@ public final class StackCheckEndpoints {
                 .collect(Collectors.toSet());
     }
 
-    private static void write(JsonOut out, DataChangeCheck.Warning warning) {
+    private static StackCheckResult.ChangedPath describe(DataChangeCheck.Warning warning) {
         DataChange change = warning.change();
-        out.text("Service", change.service());
-        out.text("Target", change.path());
-        out.text("Source", change.from().source());
-        out.text("FormerStack", change.earlier().getStack());
-        out.flag("FormerServiceRuns", DataRecords.isActive(change.earlier()));
-        out.text("Subject", change.subject());
-        out.text("Message", warning.message());
+        return new StackCheckResult.ChangedPath(
+                change.service(),
+                change.path(),
+                change.from().source(),
+                change.earlier().getStack(),
+                DataRecords.isActive(change.earlier()),
+                change.subject(),
+                warning.message());
+    }
+
+    /** @param path names an element in errors, with %d for its index */
+    private static List<JsonIn> specs(String path, List<JsonView> documents) {
+        return IntStream.range(0, documents.size())
+                .mapToObj(i -> JsonIn.of(path.formatted(i), documents.get(i)))
+                .toList();
     }
 
     private static final class Check {
         private final DryRun dryRun;
         private final ApiVersion version;
         private final List<Rejection> rejections = new ArrayList<>();
-        private final List<Consumer<JsonOut>> results = new ArrayList<>();
+        private final List<StackCheckResult.Service> results = new ArrayList<>();
         private final List<Service> services = new ArrayList<>();
 
         Check(DryRun dryRun, ApiVersion version) {
@@ -125,8 +128,8 @@ public final class StackCheckEndpoints {
             this.version = version;
         }
 
-        void run(JsonIn in) {
-            for (String name : in.texts("RemoveServices")) {
+        void run(StackCheckRequest in) {
+            for (String name : in.removeServices()) {
                 attempt(
                         "service",
                         name,
@@ -134,21 +137,21 @@ public final class StackCheckEndpoints {
                                 .setServiceId(ObjectLookup.find(dryRun.state(), Kind.SERVICE, name)
                                         .getId()))));
             }
-            for (JsonIn spec : in.objects("Networks")) {
+            for (JsonIn spec : specs("Networks[%d]", in.networks())) {
                 attempt(
                         "network",
                         spec.text("Name"),
                         () -> execute(command -> command.setCreateNetwork(
                                 CreateNetworkRequest.newBuilder().setSpec(NetworkJson.readSpec(spec)))));
             }
-            for (JsonIn spec : in.objects("Secrets")) {
+            for (JsonIn spec : specs("Secrets[%d]", in.secrets())) {
                 attempt(
                         "secret",
                         spec.text("Name"),
                         () -> execute(command -> command.setCreateSecret(
                                 CreateSecretRequest.newBuilder().setSpec(SecretJson.readSecret(spec)))));
             }
-            for (JsonIn spec : in.objects("Configs")) {
+            for (JsonIn spec : specs("Configs[%d]", in.configs())) {
                 attempt(
                         "config",
                         spec.text("Name"),
@@ -157,12 +160,18 @@ public final class StackCheckEndpoints {
             }
             // The services would only repeat that those objects are missing.
             if (rejections.isEmpty()) {
-                dryRun.expectServices(in.objects("Services").stream()
-                        .map(service -> service.object("Spec").text("Name"))
-                        .toList());
-                for (JsonIn service : in.objects("Services")) {
-                    String name = service.object("Spec").text("Name");
-                    attempt("service", name, () -> service(service));
+                List<JsonIn> specs = specs(
+                        "Services[%d].Spec",
+                        in.services().stream()
+                                .map(StackCheckRequest.Service::spec)
+                                .toList());
+                dryRun.expectServices(
+                        specs.stream().map(spec -> spec.text("Name")).toList());
+                for (int i = 0; i < specs.size(); i++) {
+                    StackCheckRequest.Service service = in.services().get(i);
+                    JsonIn spec = specs.get(i);
+                    String name = spec.text("Name");
+                    attempt("service", name, () -> service(service, spec));
                     Service stored = dryRun.state().services().byName(name);
                     if (stored != null) {
                         services.add(stored);
@@ -187,19 +196,19 @@ public final class StackCheckEndpoints {
             dryRun.execute(command.build());
         }
 
-        private void service(JsonIn in) {
-            ServiceSpec.Builder spec = withIds(ServiceJson.readSpec(in.object("Spec"), version));
+        private void service(StackCheckRequest.Service in, JsonIn json) {
+            ServiceSpec.Builder spec = withIds(ServiceJson.readSpec(json, version));
             ContainerSpec.Builder container = spec.getTaskBuilder().getContainerBuilder();
-            if (!in.text("RegistryAuth").isEmpty()) {
-                container.getPullOptionsBuilder().setRegistryAuth(in.text("RegistryAuth"));
+            if (!in.registryAuth().isEmpty()) {
+                container.getPullOptionsBuilder().setRegistryAuth(in.registryAuth());
             }
-            if (in.text("ID").isEmpty()) {
+            if (in.id().isEmpty()) {
                 execute(command -> command.setCreateService(
                         CreateServiceRequest.newBuilder().setSpec(spec)));
-                results.add(out -> out.flag("Changed", true));
+                results.add(StackCheckResult.Service.CREATED);
                 return;
             }
-            Service current = ObjectLookup.find(dryRun.state(), Kind.SERVICE, in.text("ID"));
+            Service current = ObjectLookup.find(dryRun.state(), Kind.SERVICE, in.id());
             ContainerSpec before = current.getSpec().getTask().getContainer();
             if (!container.hasPullOptions() && before.hasPullOptions()) {
                 container.setPullOptions(before.getPullOptions());
@@ -209,8 +218,7 @@ public final class StackCheckEndpoints {
                     .setServiceVersion(current.getMeta().getVersion())
                     .setSpec(spec)));
             ClusterState state = dryRun.state();
-            results.add(
-                    out -> writeUpdate(out, state, current, ObjectLookup.find(state, Kind.SERVICE, current.getId())));
+            results.add(updateResult(state, current, ObjectLookup.find(state, Kind.SERVICE, current.getId())));
         }
 
         /** Objects that the dry run created have no ID that the caller could know. */
@@ -234,21 +242,20 @@ public final class StackCheckEndpoints {
         }
     }
 
-    private static void writeUpdate(JsonOut out, ClusterState state, Service current, Service updated) {
-        out.flag("Changed", !updated.getSpec().equals(current.getSpec()));
+    private static StackCheckResult.Service updateResult(ClusterState state, Service current, Service updated) {
         Service shown = updated.toBuilder()
                 .setSpec(withNetworkNames(state, updated.getSpec()))
                 .setPreviousSpec(withNetworkNames(state, current.getSpec()))
                 .build();
-        out.object("Service", service -> ServiceJson.write(service, shown, null));
         List<Task> tasks = state.tasksOfService(current.getId()).stream()
                 .filter(task -> !TaskStates.isTerminal(task) && task.getDesiredStateValue() <= TaskState.COMPLETE_VALUE)
                 .sorted(Comparator.comparingLong(Task::getSlot).thenComparing(Task::getNodeId))
                 .toList();
-        out.texts("DiscardedVolumes", MountCoverage.discardedTargets(state, updated));
-        out.texts("Tasks", names(updated, tasks.stream()));
-        out.texts(
-                "ReplacedTasks",
+        return new StackCheckResult.Service(
+                !updated.getSpec().equals(current.getSpec()),
+                JsonOut.document(out -> ServiceJson.write(out, shown, null)),
+                List.copyOf(MountCoverage.discardedTargets(state, updated)),
+                names(updated, tasks.stream()),
                 names(updated, tasks.stream().filter(task -> TaskFreshness.isDirty(state, updated, task))));
     }
 

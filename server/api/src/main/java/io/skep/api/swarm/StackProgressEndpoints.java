@@ -2,10 +2,10 @@ package io.skep.api.swarm;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.stack.DeploymentProgress;
+import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
+import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.update.StackProgress;
 import io.skep.store.ClusterState;
@@ -32,35 +32,33 @@ public final class StackProgressEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/stacks/{name}/progress", this::progress);
+        router.add(DeploymentRoutes.PROGRESS, call -> progress(call.path("name"), call.query()));
     }
 
-    private Reply progress(Call call) {
-        String stack = call.path("name");
-        Set<String> names = Set.copyOf(Arrays.asList(call.query("services").split(",", -1)));
+    private DeploymentProgress progress(String stack, DeploymentProgress.Query query) {
+        Set<String> names = Set.copyOf(Arrays.asList(query.services().split(",", -1)));
         ClusterState visible = clusterProvider.cluster().read();
         ClusterState state = wholeState.get();
         Instant now = Instant.now();
-        Instant since = call.query("since").isEmpty() ? now : time(call.query("since"));
+        Instant since = query.since().isEmpty() ? now : time(query.since());
         List<Service> services = StackUpdates.services(visible, stack).stream()
-                .filter(service ->
-                        call.query("services").isEmpty() || names.contains(DisplayFormat.serviceName(service)))
+                .filter(service -> query.services().isEmpty() || names.contains(DisplayFormat.serviceName(service)))
                 .map(service -> state.services().get(service.getId()))
                 .filter(Objects::nonNull)
                 .toList();
         StackUpdate active = StackUpdates.active(visible, stack);
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Since", since.toString());
-            out.text("Deployment", active == null ? "" : active.getId());
-            out.array("Services", StackProgress.of(state, stack, services, since, now), (item, entry) -> {
-                item.text("Name", entry.name());
-                item.text("Status", entry.status());
-                item.text("Problem", entry.problem());
-                item.flag("Failed", entry.failed());
-                item.flag("Blocked", entry.blocked());
-                item.text("FailedTask", entry.failedTaskId());
-            });
-        }));
+        return new DeploymentProgress(
+                since.toString(),
+                active == null ? "" : active.getId(),
+                StackProgress.of(state, stack, services, since, now).stream()
+                        .map(entry -> new ServiceState(
+                                entry.name(),
+                                entry.status(),
+                                entry.problem(),
+                                entry.failed(),
+                                entry.blocked(),
+                                entry.failedTaskId()))
+                        .toList());
     }
 
     private static Instant time(String text) {

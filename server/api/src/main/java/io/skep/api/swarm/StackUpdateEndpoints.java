@@ -8,9 +8,19 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.Router.InputMode;
+import io.skep.api.http.TypedCall;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.StackCopies;
 import io.skep.api.volume.VolumeSurveyor;
+import io.skep.apitypes.None;
+import io.skep.apitypes.stack.DeploymentHistory;
+import io.skep.apitypes.stack.DeploymentRequest;
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.stack.StackDeployment.Phase;
+import io.skep.apitypes.stack.StackRollbackRequest;
+import io.skep.common.Times;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.update.KeptCopies;
@@ -30,19 +40,18 @@ import io.skep.wire.StartStackUpdate;
 import io.skep.wire.VolumeSurvey;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Starts, undoes and lists the deployments of stacks. */
 public final class StackUpdateEndpoints {
     private static final int SAFE_SERVICES_MAX = 200;
-
-    /** A stack that has passed its dry run is not too large. */
-    private static final int PLAIN_SERVICES_MAX = StackCheckEndpoints.OBJECTS_MAX;
 
     private final ClusterProvider clusterProvider;
     private final VolumeSurveyor surveyor;
@@ -53,97 +62,102 @@ public final class StackUpdateEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/stack-updates", this::list);
-        router.add("GET", "/skep/stack-updates/{id}", this::show);
-        router.add("POST", "/skep/stacks/{name}/updates", this::start);
-        router.add("GET", "/skep/stacks/{name}/history", this::history);
+        router.add(DeploymentRoutes.LIST, call -> list(call.query().stack()));
+        router.add(
+                DeploymentRoutes.INSPECT,
+                call -> show(call.path("id"), call.query().warningsFrom()));
+        router.add(DeploymentRoutes.START, call -> start(call.raw(), call.body()));
+        router.add(
+                DeploymentRoutes.HISTORY,
+                call -> history(call.path("name"), call.raw().strictFlag("quick")));
         // A path of its own, because earlier releases would ignore its fields and restore the data.
-        router.add("POST", "/skep/stacks/{name}/rollbacks", this::rollBack);
-        router.add("POST", "/skep/stacks/{name}/rollback", this::rollBackData);
-        router.add("POST", "/skep/stacks/{name}/cancel", this::cancel);
+        router.add(DeploymentRoutes.ROLL_BACK, InputMode.WHOLE, this::rollBack);
+        router.add(
+                DeploymentRoutes.ROLL_BACK_DATA,
+                InputMode.WHOLE,
+                call -> submit(call, RollBack.newBuilder(), call.body().timeoutSeconds()));
+        router.add(DeploymentRoutes.CANCEL, call -> cancel(call.raw()));
     }
 
-    private Reply list(Call call) {
+    private List<StackDeployment> list(String stack) {
         ClusterState state = clusterProvider.cluster().read();
-        List<StackUpdate> updates = call.query("stack").isEmpty()
+        List<StackUpdate> updates = stack.isEmpty()
                 ? state.stackUpdates().values().stream()
                         .sorted(Comparator.comparingLong((StackUpdate update) ->
                                         update.getMeta().getCreatedAt().getSeconds())
                                 .thenComparingLong(StackUpdate::getNumber))
                         .toList()
-                : StackUpdates.history(state, call.query("stack"));
-        return Reply.json(JsonOut.array(updates.reversed(), (out, update) -> write(out, state, update)));
+                : StackUpdates.history(state, stack);
+        return updates.reversed().stream()
+                .map(update -> describe(state, update, null, null))
+                .toList();
     }
 
-    private Reply history(Call call) throws InterruptedException {
+    private DeploymentHistory history(String stack, boolean quick) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
-        String stack = call.path("name");
         StackHistory history = new StackHistory(state, stack);
         if (history.entries().isEmpty() && StackUpdates.services(state, stack).isEmpty()) {
             throw new ApiException(404, StackUpdates.title(stack) + " not found; see skep stack ls");
         }
-        StackCopies copies = new StackCopies(clusterProvider, state, history, !call.strictFlag("quick"));
-        return Reply.json(JsonOut.object(out -> {
-            out.number("Current", history.current());
-            out.flag("CanReturnToStart", history.specsOf(0).isPresent());
-            out.array("Deployments", history.entries().reversed(), (item, update) -> {
-                write(item, state, update);
-                item.flag("CanReturn", history.specsOf(update.getNumber()).isPresent());
-            });
-            copies.write(out);
-        }));
+        StackCopies copies = new StackCopies(clusterProvider, state, history, !quick);
+        return new DeploymentHistory(
+                history.current(),
+                history.specsOf(0).isPresent(),
+                history.entries().reversed().stream()
+                        .map(update -> describe(
+                                state,
+                                update,
+                                null,
+                                history.specsOf(update.getNumber()).isPresent()))
+                        .toList(),
+                copies.list(),
+                copies.warnings());
     }
 
-    private Reply show(Call call) {
-        String from = call.query("warningsFrom");
+    private StackDeployment show(String id, String from) {
         if (!from.matches("[0-9]{0,9}")) {
             throw new ApiException(400, "invalid value for warningsFrom: expected a number");
         }
-        return reply(200, call.path("id"), from.isEmpty() ? Integer.MAX_VALUE : Integer.parseInt(from));
+        return read(id, from.isEmpty() ? Integer.MAX_VALUE : Integer.parseInt(from));
     }
 
-    private Reply start(Call call) throws InterruptedException {
-        JsonIn in = call.json();
-        boolean plain = in.flag("Plain");
-        int servicesMax = plain ? PLAIN_SERVICES_MAX : SAFE_SERVICES_MAX;
-        if (in.objects("Services").size() + in.texts("RemoveServices").size() > servicesMax) {
+    private StackDeployment start(Call call, DeploymentRequest in) throws InterruptedException {
+        if (!in.plain() && in.services().size() + in.removeServices().size() > SAFE_SERVICES_MAX) {
             throw new ApiException(
-                    400,
-                    (plain ? "a deployment" : "a safe update") + " changes at most " + servicesMax
-                            + " services; split the stack");
+                    400, "a safe update changes at most " + SAFE_SERVICES_MAX + " services; split the stack");
         }
         StartStackUpdate.Builder request = StartStackUpdate.newBuilder()
-                .setOrigin(in.text("Origin"))
-                .setKey(in.text("Key"))
-                .addAllRemoveServices(in.texts("RemoveServices"));
-        request.getTimeoutBuilder().setSeconds(in.number("TimeoutSeconds"));
-        if (plain) {
+                .setOrigin(in.origin())
+                .setKey(in.key())
+                .addAllRemoveServices(in.removeServices());
+        request.getTimeoutBuilder().setSeconds(in.timeoutSeconds());
+        if (in.plain()) {
             request.setPlain(true)
-                    .setDetached(in.flag("Detached"))
-                    .setKeepFailed(in.flag("KeepFailed"))
-                    .addAllKeepFailedServices(in.texts("KeepFailedServices"));
-        } else if (in.flag("KeepFailed") || !in.texts("KeepFailedServices").isEmpty()) {
+                    .setDetached(in.detached())
+                    .setKeepFailed(in.keepFailed())
+                    .addAllKeepFailedServices(in.keepFailedServices());
+        } else if (in.keepFailed() || !in.keepFailedServices().isEmpty()) {
             throw new ApiException(400, "a safe update is always undone if it fails; set Plain, or omit KeepFailed");
         }
-        in.ifObject(
-                "Objects",
-                objects -> request.getObjectsBuilder()
-                        .addAllCreatedIds(objects.texts("Created"))
-                        .addAllReplacedIds(objects.texts("Replaced")));
+        if (in.objects() != null) {
+            request.getObjectsBuilder()
+                    .addAllCreatedIds(in.objects().created())
+                    .addAllReplacedIds(in.objects().replaced());
+        }
         ClusterState state = clusterProvider.cluster().read();
         VolumeSurvey survey = VolumeSurvey.getDefaultInstance();
-        for (JsonIn service : in.objects("Services")) {
-            ServiceSpec.Builder spec = ServiceJson.readSpec(service.object("Spec"), call.version()).toBuilder();
+        for (DeploymentRequest.Service service : in.services()) {
+            JsonIn json = JsonIn.of("Services[" + request.getServicesCount() + "].Spec", service.spec());
+            ServiceSpec.Builder spec = ServiceJson.readSpec(json, call.version()).toBuilder();
             Service current = Objects.requireNonNullElse(
                     state.services().byName(spec.getAnnotations().getName()), Service.getDefaultInstance());
-            resolve(state, spec, current, service.text("RegistryAuth"));
+            resolve(state, spec, current, service.registryAuth());
             request.addServices(spec);
             survey = merged(
                     survey, surveyor.forService(current.getId(), spec.build()).survey());
         }
         VolumeSurvey complete = survey;
-        return reply(
-                201,
+        return read(
                 clusterProvider
                         .execute(command ->
                                 change(call, command.setVolumeSurvey(complete)).setStart(request))
@@ -175,64 +189,49 @@ public final class StackUpdateEndpoints {
                 .build();
     }
 
-    private Reply rollBack(Call call) {
-        JsonIn in = call.json();
+    private Reply rollBack(TypedCall<None, StackRollbackRequest, StackDeployment> call) {
+        StackRollbackRequest in = call.body();
         RollBack.Builder request =
-                RollBack.newBuilder().setSpecsOnly(!in.flag("Data")).putAllRegistryAuths(in.map("RegistryAuths"));
-        if (in.number("To") < 0) {
+                RollBack.newBuilder().setSpecsOnly(!in.data()).putAllRegistryAuths(in.registryAuths());
+        if (in.to() != null && in.to() < 0) {
             throw new ApiException(400, "invalid value for To: expected the number of a deployment");
-        } else if (in.has("To")) {
-            request.setTo(in.number("To"));
+        } else if (in.to() != null) {
+            request.setTo(in.to());
         }
-        return submit(call, request, in);
+        return submit(call, request, in.timeoutSeconds());
     }
 
-    private Reply rollBackData(Call call) {
-        return submit(call, RollBack.newBuilder(), call.json());
-    }
-
-    private Reply submit(Call call, RollBack.Builder request, JsonIn in) {
-        request.getTimeoutBuilder().setSeconds(in.number("TimeoutSeconds"));
+    private Reply submit(TypedCall<?, ?, StackDeployment> call, RollBack.Builder request, long timeoutSeconds) {
+        request.getTimeoutBuilder().setSeconds(timeoutSeconds);
         String id = clusterProvider
-                .execute(command -> change(call, command).setRollBack(request))
+                .execute(command -> change(call.raw(), command).setRollBack(request))
                 .getId();
-        return id.isEmpty() ? Reply.json(JsonOut.object(_ -> {})) : reply(201, id);
+        return id.isEmpty() ? Reply.json(JsonOut.of(None.NONE)) : call.reply(read(id, Integer.MAX_VALUE));
     }
 
-    private Reply cancel(Call call) {
+    private StackDeployment cancel(Call call) {
         boolean abandon = call.strictFlag("abandon");
-        return reply(
-                200,
-                clusterProvider
-                        .execute(command ->
-                                change(call, command).getCancelBuilder().setForce(abandon))
-                        .getId());
+        String id = clusterProvider
+                .execute(command -> change(call, command).getCancelBuilder().setForce(abandon))
+                .getId();
+        return read(id, Integer.MAX_VALUE);
     }
 
     private static ChangeStackUpdate.Builder change(Call call, Command.Builder command) {
         return command.getChangeStackUpdateBuilder().setStack(call.path("name"));
     }
 
-    private Reply reply(int status, String id) {
-        return reply(status, id, Integer.MAX_VALUE);
-    }
-
     /** @param warningsFrom the number of changed services whose warnings the client already has */
-    private Reply reply(int status, String id, int warningsFrom) {
+    private StackDeployment read(String id, int warningsFrom) {
         ClusterState state = clusterProvider.cluster().read();
         StackUpdate update = Lookups.require(state, Kind.STACK_UPDATE, id);
-        return Reply.json(status, JsonOut.object(out -> {
-            write(out, state, update);
-            out.object(
-                    "Warnings",
-                    byName -> update.getAppliedList().stream()
-                            .skip(warningsFrom)
-                            .map(state.services()::byName)
-                            .filter(service ->
-                                    service != null && update.getRequest().getPlain())
-                            .forEach(service ->
-                                    byName.texts(DisplayFormat.serviceName(service), warnings(state, service))));
-        }));
+        Map<String, List<String>> warnings = new LinkedHashMap<>();
+        update.getAppliedList().stream()
+                .skip(warningsFrom)
+                .map(state.services()::byName)
+                .filter(service -> service != null && update.getRequest().getPlain())
+                .forEach(service -> warnings.put(DisplayFormat.serviceName(service), warnings(state, service)));
+        return describe(state, update, warnings, null);
     }
 
     private static List<String> warnings(ClusterState state, Service service) {
@@ -247,50 +246,73 @@ public final class StackUpdateEndpoints {
         return ServiceEndpoints.warnings(before.state(), state, service);
     }
 
-    private static void write(JsonOut out, ClusterState state, StackUpdate update) {
+    private static StackDeployment describe(
+            ClusterState state,
+            StackUpdate update,
+            @Nullable Map<String, List<String>> warnings,
+            @Nullable Boolean canReturn) {
         List<String> stopped = StackUpdates.services(state, update.getStack()).stream()
                 .filter(Service::getStopped)
                 .map(DisplayFormat::serviceName)
                 .toList();
-        if (!stopped.isEmpty()) {
-            out.textsOrNull("StoppedServices", stopped);
-        }
-        out.text("ID", update.getId());
-        out.text("Stack", update.getStack());
-        out.number("Number", update.getNumber());
-        out.text("Origin", update.getRequest().getOrigin());
-        out.text("Key", update.getRequest().getKey());
-        out.text("Undoes", update.getUndoes());
-        out.text("User", update.getCaller().getName());
-        out.text("Phase", update.getPhase().name().toLowerCase(Locale.ROOT));
-        out.text("Status", UpdateText.status(update));
-        out.texts("Details", UpdateText.details(state, update));
-        out.flag("Finished", update.hasFinishedAt());
-        out.flag("ProtectsData", update.getProtectsData());
-        out.time("StartedAt", update.getMeta().getCreatedAt());
-        out.text("FinishedAt", update.hasFinishedAt() ? JsonOut.timeText(update.getFinishedAt()) : "");
-        out.texts("Services", update.getServicesList());
-        out.flag("Plain", update.getRequest().getPlain());
-        out.flag("First", update.getFirst());
-        out.texts("Applied", update.getAppliedList());
         Set<String> pending = new LinkedHashSet<>(update.getServicesList());
         update.getAppliedList().forEach(pending::remove);
-        out.texts("Pending", pending);
-        out.texts("KeptServices", update.getKeptServicesList());
-        out.text("KeptReason", update.getKeptReason());
-        out.texts("Notes", update.getNotesList());
-        out.texts("Volumes", update.getVolumesList());
-        out.texts("KeptVolumes", UpdateText.keptVolumes(update));
-        out.flag("CanRollBackData", KeptCopies.exists(update));
-        out.text("CopyEnd", update.getCopyEnd());
-        out.texts("UnrestoredVolumes", update.getUnrestoredVolumesList());
-        out.texts("Changes", update.getChangesList());
-        if (update.hasReturnsTo()) {
-            out.number("ReturnsTo", update.getReturnsTo());
-        }
-        out.text("Error", update.getError());
-        out.text("RestartError", update.getRestartError());
-        out.text("FailedService", update.getFailedService());
-        out.text("FailedTask", update.getFailedTaskId());
+        return new StackDeployment(
+                stopped,
+                update.getId(),
+                update.getStack(),
+                update.getNumber(),
+                update.getRequest().getOrigin(),
+                update.getRequest().getKey(),
+                update.getUndoes(),
+                update.getCaller().getName(),
+                phase(update.getPhase()),
+                UpdateText.status(update),
+                UpdateText.details(state, update),
+                update.hasFinishedAt(),
+                update.getProtectsData(),
+                Times.of(update.getMeta().getCreatedAt()),
+                update.hasFinishedAt() ? JsonOut.timeText(update.getFinishedAt()) : "",
+                update.getServicesList(),
+                update.getRequest().getPlain(),
+                update.getFirst(),
+                update.getAppliedList(),
+                List.copyOf(pending),
+                update.getKeptServicesList(),
+                update.getKeptReason(),
+                update.getNotesList(),
+                update.getVolumesList(),
+                UpdateText.keptVolumes(update),
+                KeptCopies.exists(update),
+                update.getCopyEnd(),
+                update.getUnrestoredVolumesList(),
+                update.getChangesList(),
+                update.hasReturnsTo() ? update.getReturnsTo() : null,
+                update.getError(),
+                update.getRestartError(),
+                update.getFailedService(),
+                update.getFailedTaskId(),
+                warnings,
+                canReturn);
+    }
+
+    private static Phase phase(StackUpdate.Phase phase) {
+        return switch (phase) {
+            case WAITING -> Phase.WAITING;
+            case PREPARING -> Phase.PREPARING;
+            case STOPPING -> Phase.STOPPING;
+            case COPYING -> Phase.COPYING;
+            case STARTING -> Phase.STARTING;
+            case REVERTING -> Phase.REVERTING;
+            case RESTORING -> Phase.RESTORING;
+            case RESTARTING -> Phase.RESTARTING;
+            case SUCCEEDED -> Phase.SUCCEEDED;
+            case ROLLED_BACK -> Phase.ROLLED_BACK;
+            case ABORTED -> Phase.ABORTED;
+            case ABANDONED -> Phase.ABANDONED;
+            case FAILED -> Phase.FAILED;
+            case SUPERSEDED -> Phase.SUPERSEDED;
+            case UNRECOGNIZED -> Phase.UNKNOWN;
+        };
     }
 }

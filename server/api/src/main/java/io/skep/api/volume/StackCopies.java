@@ -1,9 +1,9 @@
 package io.skep.api.volume;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
-import io.skep.control.model.ProtoTimes;
+import io.skep.apitypes.stack.DeploymentHistory;
+import io.skep.apitypes.stack.DeploymentHistory.KeptData;
 import io.skep.control.update.KeptCopies;
 import io.skep.control.update.StackHistory;
 import io.skep.control.volume.VolumeRecords;
@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Lists and deletes the data that the deployments of a stack keep. */
@@ -57,53 +56,58 @@ public final class StackCopies {
                         .values());
     }
 
-    /** Writes the copies, newest first, and what could not be listed. */
-    public void write(JsonOut out) {
-        List<Consumer<JsonOut>> copies = new ArrayList<>();
+    /** Returns the copies, newest first. */
+    public List<KeptData> list() {
+        List<KeptData> copies = new ArrayList<>();
         for (StackUpdate update : history.entries().reversed()) {
             if (KeptCopies.isRestorable(state, update)) {
-                copies.add(item -> writeCopy(item, update));
+                copies.add(copy(update));
             }
             for (String name : update.getKeptSuffix().isEmpty() ? List.<String>of() : update.getVolumesList()) {
                 for (Inventory inventory : inventories) {
                     LocalVolume volume = inventory.volumes().get(KeptCopies.keptName(update, name));
                     if (volume != null) {
-                        copies.add(item -> writeSetAside(item, update, name, volume, inventory));
+                        copies.add(setAside(update, name, volume, inventory));
                     }
                 }
             }
         }
-        out.array("Copies", copies, (item, copy) -> copy.accept(item));
-        out.texts(
-                "Warnings",
-                inventories.stream()
-                        .map(Inventory::error)
-                        .filter(Objects::nonNull)
-                        .map(error -> error + "; its failed or replaced data is not listed")
-                        .toList());
+        return copies;
     }
 
-    private void writeCopy(JsonOut out, StackUpdate update) {
-        out.text("Name", KeptCopies.name(update));
-        out.text("Kind", "copy");
-        out.number("Deployment", update.getNumber());
-        out.number("ReturnsTo", history.replacedBy(update));
-        out.texts("Volumes", KeptCopies.volumes(update, Copy.COMPLETE));
-        out.flag("Partial", !KeptCopies.volumes(update, Copy.RESTORED).isEmpty());
-        out.number("Size", KeptCopies.bytes(update));
-        out.time("ExpiresAt", ProtoTimes.timestamp(KeptCopies.expiry(update)));
+    /** Returns what could not be listed. */
+    public List<String> warnings() {
+        return inventories.stream()
+                .map(Inventory::error)
+                .filter(Objects::nonNull)
+                .map(error -> error + "; its failed or replaced data is not listed")
+                .toList();
     }
 
-    private void writeSetAside(JsonOut out, StackUpdate update, String name, LocalVolume volume, Inventory inventory) {
-        out.text("Name", volume.getName());
-        out.text("Kind", StackHistory.isRollback(update) ? "replaced" : "failed");
-        out.number("Deployment", update.getNumber());
-        out.texts("Volumes", List.of(name));
-        out.number("Size", volume.hasSizeBytes() ? volume.getSizeBytes() : -1);
-        if (KeptCopies.failedData(state, update).stream()
-                .anyMatch(work -> work.getNodeId().equals(inventory.node().getId()))) {
-            out.time("ExpiresAt", ProtoTimes.timestamp(KeptCopies.expiry(update)));
-        }
+    private KeptData copy(StackUpdate update) {
+        return new KeptData(
+                KeptCopies.name(update),
+                DeploymentHistory.Kind.COPY,
+                update.getNumber(),
+                history.replacedBy(update),
+                List.copyOf(KeptCopies.volumes(update, Copy.COMPLETE)),
+                !KeptCopies.volumes(update, Copy.RESTORED).isEmpty(),
+                KeptCopies.bytes(update),
+                KeptCopies.expiry(update));
+    }
+
+    private KeptData setAside(StackUpdate update, String name, LocalVolume volume, Inventory inventory) {
+        boolean expires = KeptCopies.failedData(state, update).stream()
+                .anyMatch(work -> work.getNodeId().equals(inventory.node().getId()));
+        return new KeptData(
+                volume.getName(),
+                StackHistory.isRollback(update) ? DeploymentHistory.Kind.REPLACED : DeploymentHistory.Kind.FAILED,
+                update.getNumber(),
+                null,
+                List.of(name),
+                null,
+                volume.hasSizeBytes() ? volume.getSizeBytes() : -1,
+                expires ? KeptCopies.expiry(update) : null);
     }
 
     /**

@@ -1,0 +1,62 @@
+package io.skep.apitypes.stack;
+
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stack's deployments and the kept copies of its data.
+ *
+ * @param current the number of the deployment whose specs the stack has
+ * @param canReturnToStart whether a rollback can return to number 0, the stack before its first recorded deployment
+ * @param deployments newest first
+ * @param copies newest first
+ * @param warnings the nodes that could not be asked
+ */
+public record DeploymentHistory(
+        long current,
+        boolean canReturnToStart,
+        List<StackDeployment> deployments,
+        List<KeptData> copies,
+        List<String> warnings) {
+    /**
+     * Data that a deployment has kept.
+     *
+     * @param name the name for {@code skep volume rm}
+     * @param kind what it holds
+     * @param deployment the number of the deployment that has kept it
+     * @param returnsTo for a {@code copy}, the {@code To} of the rollback that restores it
+     * @param volumes the volumes that it comes from
+     * @param partial for a {@code copy}, whether some of its volumes were already restored
+     * @param size in bytes; -1 if unknown
+     * @param expiresAt when it is deleted; absent for never
+     */
+    public record KeptData(
+            String name,
+            Kind kind,
+            long deployment,
+            @Nullable Long returnsTo,
+            List<String> volumes,
+            @Nullable Boolean partial,
+            long size,
+            @Nullable Instant expiresAt) {}
+
+    /** The kinds of kept data. */
+    public enum Kind {
+        /** The data from just before a safe update. */
+        COPY,
+        /** The data that a failed update left. */
+        FAILED,
+        /** The data that a rollback set aside. */
+        REPLACED,
+        /** A value of a newer release. */
+        UNKNOWN
+    }
+
+    /**
+     * How much to list.
+     *
+     * @param quick whether to ask no node, and so list only the kind {@code copy}
+     */
+    public record Query(boolean quick) {}
+}

@@ -1,0 +1,48 @@
+package io.skep.apitypes.stack;
+
+import io.skep.apitypes.json.OmitEmpty;
+import io.skep.common.JsonView;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes of a deployment.
+ *
+ * @param services the services to create or update
+ * @param removeServices the names of services to remove
+ * @param timeoutSeconds the time for the services to become healthy; 300 if omitted, and at most 24 hours
+ * @param origin where the changes come from, for messages
+ * @param key a repeated request with the same key returns the first deployment
+ * @param objects the objects that the leader cleans up; since 0.4.0
+ * @param plain whether to update the services without copying their data
+ * @param detached with {@code Plain}: no client follows it, so a rollback sends a notification
+ * @param keepFailed with {@code Plain}: never roll back
+ * @param keepFailedServices with {@code Plain}: the services whose failure causes no rollback
+ */
+public record DeploymentRequest(
+        List<Service> services,
+        List<String> removeServices,
+        long timeoutSeconds,
+        String origin,
+        String key,
+        @Nullable ObjectIds objects,
+        @OmitEmpty boolean plain,
+        @OmitEmpty boolean detached,
+        @OmitEmpty boolean keepFailed,
+        @OmitEmpty List<String> keepFailedServices) {
+    /**
+     * A service to create or update.
+     *
+     * @param spec Docker's service spec
+     * @param registryAuth credentials as in {@code X-Registry-Auth}; if empty, the service keeps its own
+     */
+    public record Service(JsonView spec, String registryAuth) {}
+
+    /**
+     * The IDs of networks, secrets and configs.
+     *
+     * @param created removed if the deployment is undone
+     * @param replaced removed if the deployment stays
+     */
+    public record ObjectIds(List<String> created, List<String> replaced) {}
+}

@@ -1,0 +1,80 @@
+package io.skep.apitypes.stack;
+
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+import java.util.List;
+
+/**
+ * Deployments. A <a href="../guides/deploy.md">deployment</a> is a safe update unless it is {@code Plain}. {@code skep
+ * stack deploy}, {@code history} and {@code rollback} use these requests. A service without a stack has the stack name
+ * {@code service:NAME}.
+ *
+ * <p>During a safe update, a request that would change the stack's services gets status 409, also at Docker's
+ * endpoints.
+ */
+public final class DeploymentRoutes {
+    /**
+     * Starts a deployment. The status is 400 if a safe update would not be safe.
+     *
+     * <p>A safe update needs the operator role for the stack, and is limited to 200 services and 4 MiB of old and new
+     * specs. A plain deployment is limited to 16 MiB, and without a {@code Key} needs the role only for the services
+     * that it changes. Managers of 0.4.0 limit it to 1,000 services and 4 MiB, and require the role for the stack.
+     */
+    public static final ApiRoute<None, DeploymentRequest, StackDeployment> START = ApiRoute.of(
+                    "POST", "/skep/stacks/{name}/updates")
+            .takes(DeploymentRequest.class)
+            .returns(StackDeployment.class)
+            .withStatus(201);
+
+    /**
+     * Undoes the last deployment, or returns to an earlier one. Responds with 201 and the rollback, or with 200 and an
+     * empty object if nothing changes.
+     */
+    public static final ApiRoute<None, StackRollbackRequest, StackDeployment> ROLL_BACK = ApiRoute.of(
+                    "POST", "/skep/stacks/{name}/rollbacks")
+            .takes(StackRollbackRequest.class)
+            .returns(StackDeployment.class)
+            .withStatus(201, 200);
+
+    /**
+     * Undoes the last safe update, with its data. It equals {@code rollbacks} with {@code Data} and without {@code To},
+     * and also exists on 0.3.0.
+     */
+    public static final ApiRoute<None, DataRollbackRequest, StackDeployment> ROLL_BACK_DATA = ApiRoute.of(
+                    "POST", "/skep/stacks/{name}/rollback")
+            .takes(DataRollbackRequest.class)
+            .returns(StackDeployment.class)
+            .withStatus(201, 200);
+
+    /** Undoes the deployment in progress. */
+    public static final ApiRoute<StackDeployment.CancelQuery, None, StackDeployment> CANCEL = ApiRoute.of(
+                    "POST", "/skep/stacks/{name}/cancel")
+            .withQuery(StackDeployment.CancelQuery.class)
+            .returns(StackDeployment.class);
+
+    /** Lists a stack's deployments and the kept copies of its data. */
+    public static final ApiRoute<DeploymentHistory.Query, None, DeploymentHistory> HISTORY = ApiRoute.of(
+                    "GET", "/skep/stacks/{name}/history")
+            .withQuery(DeploymentHistory.Query.class)
+            .returns(DeploymentHistory.class);
+
+    /** Shows how far a stack's services are from being healthy. */
+    public static final ApiRoute<DeploymentProgress.Query, None, DeploymentProgress> PROGRESS = ApiRoute.of(
+                    "GET", "/skep/stacks/{name}/progress")
+            .withQuery(DeploymentProgress.Query.class)
+            .returns(DeploymentProgress.class);
+
+    /** Lists deployments, newest first. */
+    public static final ApiRoute<StackDeployment.ListQuery, None, List<StackDeployment>> LIST = ApiRoute.of(
+                    "GET", "/skep/stack-updates")
+            .withQuery(StackDeployment.ListQuery.class)
+            .returnsList(StackDeployment.class);
+
+    /** Shows one deployment. */
+    public static final ApiRoute<StackDeployment.InspectQuery, None, StackDeployment> INSPECT = ApiRoute.of(
+                    "GET", "/skep/stack-updates/{id}")
+            .withQuery(StackDeployment.InspectQuery.class)
+            .returns(StackDeployment.class);
+
+    private DeploymentRoutes() {}
+}

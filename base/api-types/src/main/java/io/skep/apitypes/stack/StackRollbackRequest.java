@@ -1,0 +1,15 @@
+package io.skep.apitypes.stack;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The target of a rollback.
+ *
+ * @param to the number of the deployment to return to; if omitted, the last one is undone
+ * @param data whether to restore the copy of the data too
+ * @param registryAuths credentials as in {@code X-Registry-Auth}, by repository
+ * @param timeoutSeconds the time for the services to become healthy; 300 if omitted, and at most 24 hours
+ */
+public record StackRollbackRequest(
+        @Nullable Long to, boolean data, Map<String, String> registryAuths, long timeoutSeconds) {}

@@ -1,0 +1,40 @@
+package io.skep.apitypes.stack;
+
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+
+/** Stacks. These requests prepare a deployment. */
+public final class StackRoutes {
+    /**
+     * Runs the requests of a deployment as a dry run. It uses a copy of the state, with the same validation and access
+     * rules, and changes nothing. The status is 200 even if a request would fail. {@code skep stack deploy} and
+     * {@code diff} use it.
+     */
+    public static final ApiRoute<None, StackCheckRequest, StackCheckResult> CHECK = ApiRoute.of(
+                    "POST", "/skep/stacks/check")
+            .takes(StackCheckRequest.class)
+            .returns(StackCheckResult.class);
+
+    /**
+     * Lists the volumes that an image declares. The manager reads its own copy, or else that of another node or the
+     * registry, with {@code X-Registry-Auth}. {@code skep stack deploy} and {@code diff} use it.
+     */
+    public static final ApiRoute<DeclaredVolumes.Query, None, DeclaredVolumes> IMAGE_VOLUMES = ApiRoute.of(
+                    "GET", "/skep/image-volumes/{name...}")
+            .withQuery(DeclaredVolumes.Query.class)
+            .returns(DeclaredVolumes.class);
+
+    /**
+     * Builds an image from directories of this node, and pushes it. <a
+     * href="../guides/git-secrets-and-builds.md#build-images">Followed stacks</a> use it.
+     *
+     * <p>The response is a stream like that of {@code POST /build}. Its last line has the image's digest or an error.
+     * The build history has no record of it.
+     */
+    public static final ApiRoute<None, DirectoryBuildRequest, BuildOutputLine> BUILD = ApiRoute.of(
+                    "POST", "/skep/build")
+            .takes(DirectoryBuildRequest.class)
+            .returnsLines(BuildOutputLine.class, "application/json");
+
+    private StackRoutes() {}
+}

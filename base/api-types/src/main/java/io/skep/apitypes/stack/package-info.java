@@ -1,0 +1,5 @@
+/** The dry runs, builds and deployments of stacks. */
+@NullMarked
+package io.skep.apitypes.stack;
+
+import org.jspecify.annotations.NullMarked;

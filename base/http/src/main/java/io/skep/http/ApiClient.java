@@ -83,6 +83,12 @@ public class ApiClient implements AutoCloseable {
         return found == null ? null : call.route().response().read(found);
     }
 
+    /** Returns a response whose fields are all empty where {@link #find(RouteCall)} returns null. */
+    public <R> R findOrEmpty(RouteCall<?, ?, R> call) throws IOException {
+        R found = find(call);
+        return found == null ? call.route().response().read(JsonView.EMPTY) : found;
+    }
+
     /** Returns an object, or an empty view if it does not exist. */
     public JsonView find(String path) throws IOException {
         JsonView found = sendUnlessMissing(ApiRequest.get(path));

@@ -2,10 +2,14 @@ package io.skep.api.http;
 
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.Payload;
+import io.skep.apitypes.json.JsonField;
 import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.apitypes.json.QueryParameters;
 import io.skep.common.JsonView;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /** A request to an {@link ApiRoute}, with its query, body and response as the route's types. */
 public record TypedCall<Q, B, R>(ApiRoute<Q, B, R> route, Call raw) {
@@ -15,6 +19,17 @@ public record TypedCall<Q, B, R>(ApiRoute<Q, B, R> route, Call raw) {
 
     public Q query() {
         return QueryParameters.parse(route.query(), raw.query());
+    }
+
+    /** Parses the query, and rejects a boolean that is neither true nor false. */
+    public Q strictQuery() {
+        Map<String, List<String>> query = new HashMap<>(raw.query());
+        for (JsonField field : JsonField.of(route.query())) {
+            if (field.type().equals(boolean.class)) {
+                query.put(field.parameter(), List.of(Boolean.toString(raw.strictFlag(field.parameter()))));
+            }
+        }
+        return QueryParameters.parse(route.query(), query);
     }
 
     /** Parses the body; an empty one is an empty object. */

@@ -1,0 +1,5 @@
+/** Access rules and the audit log. */
+@NullMarked
+package io.skep.apitypes.access;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,17 @@
+package io.skep.apitypes.dashboard;
+
+import io.skep.apitypes.json.OmitEmpty;
+
+/**
+ * A new invitation.
+ *
+ * @param id the login's ID
+ * @param url the link, which works once
+ * @param rootUrl the page with the root certificate, if the dashboard's certificate is from the private CA
+ * @param rootFingerprint the SHA-256 fingerprint of that root
+ */
+public record InvitationLink(
+        String id,
+        String url,
+        @OmitEmpty String rootUrl,
+        @OmitEmpty String rootFingerprint) {}

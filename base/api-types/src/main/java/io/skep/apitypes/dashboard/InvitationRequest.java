@@ -1,0 +1,22 @@
+package io.skep.apitypes.dashboard;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A user to invite.
+ *
+ * @param user the user's name
+ * @param role {@code guest}, {@code viewer} (the default), {@code operator} or {@code admin}
+ * @param stacks the stacks that the role is limited to; empty for the whole cluster
+ * @param allowed extra permissions, as for {@code --allow}
+ * @param invitationLifetime in nanoseconds, up to 7 days; the default is 1 hour
+ * @param sessionLifetime in nanoseconds, up to 90 days; the default is 24 hours
+ */
+public record InvitationRequest(
+        String user,
+        @Nullable String role,
+        List<String> stacks,
+        List<String> allowed,
+        @Nullable Long invitationLifetime,
+        @Nullable Long sessionLifetime) {}

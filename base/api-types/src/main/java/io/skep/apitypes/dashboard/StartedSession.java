@@ -1,0 +1,9 @@
+package io.skep.apitypes.dashboard;
+
+/**
+ * A new session.
+ *
+ * @param session its token
+ * @param lifetimeSeconds the time until it expires
+ */
+public record StartedSession(String session, long lifetimeSeconds) {}

@@ -1,0 +1,5 @@
+/** Automatic image updates. */
+@NullMarked
+package io.skep.apitypes.update;
+
+import org.jspecify.annotations.NullMarked;

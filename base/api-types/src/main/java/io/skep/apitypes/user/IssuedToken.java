@@ -1,0 +1,16 @@
+package io.skep.apitypes.user;
+
+/**
+ * A new token for an app.
+ *
+ * @param id the ID with which to revoke it
+ * @param token the value of the header {@code Skep-Token}; it is returned only once
+ */
+public record IssuedToken(String id, String token) {
+    /**
+     * The app that a token is for.
+     *
+     * @param host the app's HTTPS name
+     */
+    public record Request(String host) {}
+}

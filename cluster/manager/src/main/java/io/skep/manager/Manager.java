@@ -8,6 +8,7 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.netty.util.NetUtil;
+import io.skep.apitypes.ErrorCode;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.PeerClock;
@@ -95,7 +96,9 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                     + " \"swarm-managers\" in daemon.json and restart skepd";
 
     private static final Logger LOG = LoggerFactory.getLogger(Manager.class);
-    private static final int INBOUND_BYTES_MAX = 4 << 20;
+
+    /** Fits the API's largest request, which a manager forwards to the leader. */
+    private static final int INBOUND_BYTES_MAX = 9 << 20;
 
     /** A fixed window, because an adaptive one sends a ping with every call to measure the round trip. */
     private static final int WINDOW_BYTES = 1 << 20;
@@ -500,10 +503,13 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 .diskFailure()
                 .map(reason -> "failed to write the Raft log in " + settings.raftDirectory() + ": " + reason
                         + "; free space on that disk or repair it, and this manager resumes automatically")
-                .or(() -> isolationAfterAddressChange()
-                        .map(cause -> "The swarm does not have a leader. This manager's " + cause + "; "
-                                + ADDRESS_CHANGE_FIX))
                 .map(text -> new CommandException(CommandException.Code.UNAVAILABLE, text))
+                .or(() -> isolationAfterAddressChange()
+                        .map(cause -> new CommandException(
+                                CommandException.Code.UNAVAILABLE,
+                                ErrorCode.NO_LEADER,
+                                "The swarm does not have a leader. This manager's " + cause + "; "
+                                        + ADDRESS_CHANGE_FIX)))
                 .orElseGet(CommandRouter::noLeader);
     }
 

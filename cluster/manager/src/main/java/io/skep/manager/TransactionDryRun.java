@@ -73,10 +73,10 @@ final class TransactionDryRun implements DryRun {
                 : command.getUpdateService().getSpec();
         String name = spec.getAnnotations().getName();
         if (!pending.remove(name) || !spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())) {
-            return handler.handle(transaction, now, command);
+            return handler.handleForDryRun(transaction, now, command);
         }
         List<Service> holders = MovingNames.release(transaction, spec, pending);
-        CommandResult result = handler.handle(transaction, now, command);
+        CommandResult result = handler.handleForDryRun(transaction, now, command);
         RouteTable.of(state())
                 .rejectConflictsAmong(
                         Stream.concat(deployed.stream(), Stream.of(name)).toList());

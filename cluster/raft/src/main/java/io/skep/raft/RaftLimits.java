@@ -17,7 +17,7 @@ public record RaftLimits(
         long trailingBytes,
         long proposalBytes,
         long segmentBytes) {
-    public static final RaftLimits DEFAULT = new RaftLimits(20_000, 8 << 20, 5_000, 2 << 20, 32 << 20, 4 << 20);
+    public static final RaftLimits DEFAULT = new RaftLimits(20_000, 8 << 20, 5_000, 2 << 20, 60 << 20, 4 << 20);
 
     public RaftLimits {
         if (snapshotEntries < 1

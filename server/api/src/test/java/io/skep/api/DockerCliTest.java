@@ -446,12 +446,15 @@ class DockerCliTest {
                 List.of("deploy: {labels: {io.skep.network_mode: 'service:vpn'}}", "", "", "io.skep.network-mode"),
                 List.of("deploy: {labels: {io.skep.backup.comand: dump}}", "", "", "io.skep.backup.command"))) {
             java.nio.file.Files.writeString(file, stack.formatted(row.get(0), row.get(1), row.get(2)));
+            assertThat(docker.run(deploy).err().contains("unknown label"))
+                    .as("rejected")
+                    .isEqualTo(row.get(3).equals("io.skep.network-mode"));
+            // Docker prints the warnings of an update, but not those of a new service.
             assertThat(docker.run(deploy).err()).contains("did you mean " + row.get(3) + "?");
         }
 
         java.nio.file.Files.writeString(file, stack.formatted("labels: {io.skep.network_mode: 'service:vpn'}", "", ""));
         docker.ok(deploy);
-        // Docker prints the warnings of an update, but not those of a new service.
         assertThat(docker.run(deploy).err()).contains("container label io.skep.network_mode has no effect");
     }
 }

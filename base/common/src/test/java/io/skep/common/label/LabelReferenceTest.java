@@ -38,12 +38,16 @@ class LabelReferenceTest {
 
                 %s
 
-                In a stack file, service labels go under `deploy.labels`. An invalid value is rejected when the service is created or updated. So is a new label that
-                misspells one of these, on a service, its container or its volumes, or on a network, secret, config or node:
+                In a stack file, service labels go under `deploy.labels`. An invalid value is rejected when the service is created or updated. A label that
+                misspells one of these gets a warning with each change of a service that has it, or whose volume, network, secret or config has it. For a node,
+                the warning is in the leader's log.
 
                 ```text
-                unknown label io.skep.shm_size; did you mean io.skep.shm-size?
+                unknown service label io.skep.shm_size has no effect; did you mean io.skep.shm-size?
                 ```
+
+                A new misspelling of a label that restricts access is rejected: `io.skep.proxy.access`, `io.skep.proxy.login`, `io.skep.proxy.login-exempt`,
+                `io.skep.network-mode` and `io.skep.security-opt`. So is an unknown key beside `io.skep.proxy.host` or `io.skep.update` that has their prefix.
 
                 **`io.skep.name`** may be a service label or a container label of the service; the service label wins. `*` and `*.apps` match every name that
                 nothing else has, for a reverse proxy.

@@ -108,9 +108,7 @@ public final class CommandPolicy {
                         Kind.CONFIG,
                         command.getRemoveConfig().getConfigId(),
                         config -> config.getSpec().getAnnotations());
-            case CHANGE_STACK_UPDATE ->
-                StackUpdatePolicy.denial(
-                        state, rights, command.getChangeStackUpdate().getStack());
+            case CHANGE_STACK_UPDATE -> StackUpdatePolicy.denial(state, rights, command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> imageUpdates(command.getUpdateImageWatches());
             case CHANGE_ONE_OFF_TASK -> run(command.getChangeOneOffTask().getServiceId());
             case ROTATE_DATA -> rotate(command.getRotateData());

@@ -12,10 +12,13 @@ import io.skep.control.oneoff.OneOffCommands;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.scheduler.NodeFit;
+import io.skep.control.update.DirectChanges;
 import io.skep.control.update.StackLock;
 import io.skep.control.update.StackUpdateCommands;
+import io.skep.control.volume.KeptImageVolumes;
 import io.skep.control.volume.MoveCommands;
 import io.skep.control.volume.VolumeOperations;
+import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Transaction;
 import io.skep.wire.Command;
@@ -23,9 +26,13 @@ import io.skep.wire.CommandResult;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Authorizes and validates commands on the leader and writes their changes to the transaction. */
 public final class CommandHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(CommandHandler.class);
+
     private final NodeLiveness liveness;
     private final Supplier<List<Member>> members;
     private final ServiceCommands services;
@@ -42,6 +49,7 @@ public final class CommandHandler {
     private final MoveCommands moves;
     private final BackupCommands backups;
     private final StackUpdateCommands stackUpdates;
+    private final DirectChanges directChanges;
     private final TaskStatusCommands reports = new TaskStatusCommands();
 
     public CommandHandler(IdSource ids, NodeLiveness liveness, Supplier<List<Member>> members) {
@@ -58,6 +66,7 @@ public final class CommandHandler {
         volumes = new VolumeCommands(ids);
         backups = new BackupCommands(ids);
         stackUpdates = new StackUpdateCommands(ids, this::handleForUpdate);
+        directChanges = new DirectChanges(ids);
         moves = new MoveCommands(ids, NodeFit::rejection);
     }
 
@@ -68,11 +77,26 @@ public final class CommandHandler {
      * @throws CommandException if the command is rejected; the caller rolls the transaction back
      */
     public CommandResult handle(Transaction transaction, Instant now, Command command) {
+        ClusterState before = transaction.state();
+        CommandResult result = execute(transaction, now, command, false);
+        directChanges.record(transaction, now, before, command, result);
+        // Docker's API has no warnings for most of these objects.
+        LabelSpelling.warnings(ObjectLabels.setBy(before, command))
+                .forEach(warning -> LOG.warn("control: {}", warning));
+        return result;
+    }
+
+    /** Executes a command in the dry run of a deployment. */
+    public CommandResult handleForDryRun(Transaction transaction, Instant now, Command command) {
+        return execute(transaction, now, command, true);
+    }
+
+    private CommandResult execute(Transaction transaction, Instant now, Command command, boolean planned) {
         CommandAuthorizer.require(transaction.state(), command);
         StackLock.admit(transaction, now, command);
         int level = FeatureGate.admit(transaction.state(), members, command);
-        LabelSpelling.check(ObjectLabels.setBy(transaction.state(), command));
-        CommandResult result = dispatch(transaction, now, command);
+        CommandResult result =
+                dispatch(transaction, now, KeptImageVolumes.addTo(transaction.state(), command, planned));
         FeatureGate.record(transaction, level);
         return result;
     }
@@ -80,7 +104,7 @@ public final class CommandHandler {
     /** Executes a command of a deployment, which its own lock does not stop and which has passed the feature gate. */
     public void handleForUpdate(Transaction transaction, Instant now, Command command) {
         CommandAuthorizer.require(transaction.state(), command);
-        var _ = dispatch(transaction, now, command);
+        var _ = dispatch(transaction, now, KeptImageVolumes.addTo(transaction.state(), command, true));
     }
 
     private CommandResult dispatch(Transaction transaction, Instant now, Command command) {

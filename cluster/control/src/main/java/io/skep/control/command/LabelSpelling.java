@@ -1,13 +1,18 @@
 package io.skep.control.command;
 
+import io.skep.common.ControlCharacters;
 import io.skep.common.EditDistance;
 import io.skep.common.label.LabelTarget;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.image.ImageUpdatePolicy;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Lookups;
 import io.skep.control.model.ObjectLabels;
 import io.skep.control.proxy.ProxyLabels;
+import io.skep.control.rotation.DataKind;
+import io.skep.control.rotation.SpecVersions;
+import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import java.util.ArrayList;
@@ -21,10 +26,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects a label that is a misspelling of one that users set on that type of object, which would otherwise be ignored
- * silently.
+ * Finds the labels that misspell one that users set on that type of object, and that would be ignored silently.
  *
- * <p>Other unknown labels are accepted, and so is any label that the object already has.
+ * <p>They get a warning. A new one is rejected only if the intended label restricts access.
  */
 public final class LabelSpelling {
     private static final int TYPING_ERRORS_MAX = 2;
@@ -40,6 +44,16 @@ public final class LabelSpelling {
     private static final Map<SkepLabel, String> PARSED_PREFIXES =
             Map.of(SkepLabel.PROXY_HOST, ProxyLabels.PREFIX, SkepLabel.UPDATE, ImageUpdatePolicy.PREFIX);
 
+    /** Without one of these, more clients reach a service, or it reaches more than its owner intends. */
+    private static final Set<String> RESTRICTING = Stream.of(
+                    SkepLabel.PROXY_ACCESS,
+                    SkepLabel.PROXY_LOGIN,
+                    SkepLabel.PROXY_LOGIN_EXEMPT,
+                    SkepLabel.NETWORK_MODE,
+                    SkepLabel.SECURITY_OPT)
+            .map(SkepLabel::key)
+            .collect(Collectors.toUnmodifiableSet());
+
     private LabelSpelling() {}
 
     /** Checks the labels that a service gains. Those of its previous spec may return, as in a stack's rollback. */
@@ -49,14 +63,44 @@ public final class LabelSpelling {
                         .stream()
                         .flatMap(labels -> labels.keys().stream())
                         .collect(Collectors.toSet());
-        check(ObjectLabels.of(spec, current), previous);
+        rejectRestricting(ObjectLabels.of(spec, current), previous);
+    }
+
+    /** Returns the warnings about a service's labels, and those of its volumes, networks, secrets and configs. */
+    public static List<String> warnings(ClusterState state, ServiceSpec spec) {
+        List<ObjectLabels> objects = new ArrayList<>(ObjectLabels.of(spec, null));
+        Lookups.networksOf(spec).stream()
+                .flatMap(attached -> Stream.ofNullable(state.networks().get(attached.getTarget())))
+                .forEach(network -> objects.addAll(ObjectLabels.created(
+                        LabelTarget.NETWORK, network.getSpec().getAnnotations())));
+        SpecVersions.of(state, spec)
+                .forEach(data -> objects.addAll(ObjectLabels.created(
+                        data.kind() == DataKind.SECRET ? LabelTarget.SECRET : LabelTarget.CONFIG, data.annotations())));
+        return Stream.concat(warnings(objects).stream(), warnings(spec).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns a warning for each misspelled label that these objects gain. */
+    public static List<String> warnings(List<ObjectLabels> objects) {
+        List<String> warnings = new ArrayList<>();
+        for (ObjectLabels labels : objects) {
+            for (String key : new TreeSet<>(labels.keys())) {
+                String meant = labels.before().contains(key) ? null : meant(key, labels);
+                if (meant != null) {
+                    warnings.add("unknown " + labels.target() + " label " + ControlCharacters.escape(key)
+                            + " has no effect; did you mean " + meant + "?");
+                }
+            }
+        }
+        return warnings;
     }
 
     /**
      * Returns a warning for each container label that is, or misspells, a service label. A stack file's {@code labels}
      * sets container labels.
      */
-    public static List<String> warnings(ServiceSpec spec) {
+    static List<String> warnings(ServiceSpec spec) {
         ObjectLabels none = new ObjectLabels(LabelTarget.SERVICE, Set.of(), Set.of());
         List<String> serviceKeys = SkepLabel.serviceKeys(SkepLabel.PREFIX);
         List<String> warnings = new ArrayList<>();
@@ -74,16 +118,11 @@ public final class LabelSpelling {
         return warnings;
     }
 
-    /** Checks the labels that a command adds. */
-    static void check(List<ObjectLabels> objects) {
-        check(objects, Set.of());
-    }
-
-    private static void check(List<ObjectLabels> objects, Set<String> accepted) {
+    private static void rejectRestricting(List<ObjectLabels> objects, Set<String> accepted) {
         for (ObjectLabels labels : objects) {
             for (String key : new TreeSet<>(labels.keys())) {
                 String meant = labels.before().contains(key) || accepted.contains(key) ? null : meant(key, labels);
-                if (meant != null) {
+                if (meant != null && RESTRICTING.contains(meant)) {
                     throw new CommandException(
                             Code.INVALID_ARGUMENT, "unknown label " + key + "; did you mean " + meant + "?");
                 }

@@ -12,10 +12,7 @@ import io.skep.store.Event;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.wire.Cluster;
 import io.skep.wire.DataRecord;
-import io.skep.wire.Node;
-import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -136,10 +133,9 @@ public final class DataRecorder implements Loop {
         turn = new Turn();
         DataLedger ledger = new DataLedger(transaction, now, index);
         if (!recording) {
-            if (work.needsRecords) {
-                raiseLevel(transaction);
-            }
-            recording = FeatureLevel.inUse(transaction.state()) >= FeatureLevel.OBSERVED_APPS;
+            recording = work.needsRecords
+                    ? NodeCapabilities.useLevel(transaction, FeatureLevel.OBSERVED_APPS)
+                    : FeatureLevel.inUse(transaction.state()) >= FeatureLevel.OBSERVED_APPS;
             if (!recording) {
                 return;
             }
@@ -152,25 +148,6 @@ public final class DataRecorder implements Loop {
         DataChecks.changes(transaction.state(), work.answers).forEach(ledger::put);
         if (!work.removedNodeIds.isEmpty()) {
             forgetNodes(transaction, work.removedNodeIds);
-        }
-    }
-
-    private static void raiseLevel(Transaction transaction) {
-        Cluster cluster = transaction.state().cluster();
-        List<Node> managers = transaction.state().nodes().values().stream()
-                .filter(node ->
-                        node.getRole() == NodeRole.MANAGER || node.getSpec().getDesiredRole() == NodeRole.MANAGER)
-                .toList();
-        if (cluster != null
-                && cluster.getFeatureLevel() < FeatureLevel.OBSERVED_APPS
-                && !managers.isEmpty()
-                && managers.stream()
-                        .allMatch(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS)) {
-            transaction.put(
-                    Kind.CLUSTER,
-                    cluster.toBuilder()
-                            .setFeatureLevel(FeatureLevel.OBSERVED_APPS)
-                            .build());
         }
     }
 

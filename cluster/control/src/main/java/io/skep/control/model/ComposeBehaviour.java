@@ -1,7 +1,9 @@
 package io.skep.control.model;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Annotations;
 import io.skep.wire.HealthConfig;
 import io.skep.wire.Node;
@@ -11,6 +13,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,25 +52,65 @@ public final class ComposeBehaviour {
 
     /**
      * Returns whether a task has done the work of a setup service, and so is not restarted: it has no restart policy,
-     * has exited with 0, and shows no sign of being a server. A server is restarted as in Docker Swarm, or it would
-     * stay down unnoticed.
+     * has exited with 0, and shows no sign of being a server or a worker. Either is restarted as in Docker Swarm, or it
+     * would stay down unnoticed.
      */
     public static boolean hasFinishedSetup(Service service, Task task) {
+        return hasDoneWork(service, task) && !isWorker(service);
+    }
+
+    /** Returns whether a worker's task has ended a batch. That is no failure, and it is restarted for the next one. */
+    public static boolean hasFinishedBatch(Service service, Task task) {
+        return hasDoneWork(service, task) && isWorker(service);
+    }
+
+    private static boolean isWorker(Service service) {
+        return service.getRepeats() || service.getSpec().getReplicated().getReplicas() > 1;
+    }
+
+    /** Returns whether a task has exited with 0 and has no restart policy. */
+    public static boolean hasExitedWithoutPolicy(Task task) {
         return task.getStatus().getState() == TaskState.COMPLETE
+                && !task.getSpec().hasRestart();
+    }
+
+    /** Returns whether a service gets the label after it was restarted for lack of it. */
+    public static boolean hasRepeated(ClusterState state, Service service, ServiceSpec next) {
+        return isSet(next.getAnnotations())
+                && !service.getSpec().getAnnotations().containsLabels(SkepLabel.COMPOSE.key())
+                && !TaskStates.isJob(service)
+                && state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> hasExitedWithoutPolicy(task) && !appliesTo(task));
+    }
+
+    /** Warns that the label does not make a service run only once. */
+    public static List<String> warnings(Service service) {
+        return service.getRepeats()
+                        && appliesTo(service)
+                        && !service.getSpec().getTask().hasRestart()
+                ? List.of("service " + DisplayFormat.serviceName(service)
+                        + " is restarted whenever it exits with 0, as before; add restart: \"no\" if it should run once,"
+                        + " or restart: always")
+                : List.of();
+    }
+
+    private static boolean hasDoneWork(Service service, Task task) {
+        return hasExitedWithoutPolicy(task)
                 && appliesTo(service)
                 && !TaskStates.isJob(service)
-                && !task.getSpec().hasRestart()
                 && !isServer(task)
                 && TaskStates.statusTime(task)
                         .isBefore(TaskStates.createdAt(task).plus(SETUP_MAX));
     }
 
-    /** Returns whether a task has exited with 0 for good: by its restart policy, or as a setup service. */
+    /**
+     * Returns whether a task has exited with 0 as intended: by its restart policy, as a setup service or after a batch.
+     */
     public static boolean hasFinished(Service service, Task task) {
         return task.getSpec().hasRestart()
                 ? task.getStatus().getState() == TaskState.COMPLETE
                         && task.getSpec().getRestart().getCondition() != RestartPolicy.RestartCondition.ANY
-                : hasFinishedSetup(service, task);
+                : hasDoneWork(service, task);
     }
 
     private static boolean isServer(Task task) {

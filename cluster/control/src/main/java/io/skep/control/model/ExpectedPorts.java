@@ -105,7 +105,7 @@ public final class ExpectedPorts {
         }
         // A version that never came up sets no standard.
         StackUpdates.history(state, stack).reversed().stream()
-                .filter(StackUpdate::hasFinishedAt)
+                .filter(update -> update.hasFinishedAt() && !StackUpdates.isDirect(update))
                 .findFirst()
                 .filter(last -> last.getPhase() == Phase.FAILED || last.getPhase() == Phase.SUPERSEDED)
                 .ifPresent(last -> last.getListenersList().stream()
@@ -227,12 +227,24 @@ public final class ExpectedPorts {
         // Nodes report only the UDP ports that are published.
         if (port.udp() || (withdrawn && added.stream().anyMatch(each -> each.isServedBy(task)))) {
             return true;
-        } else if (isWithinStart(task)) {
-            return false;
         }
-        // Some programs choose a second port at random.
-        boolean movedOneOfSeveral = open.size() >= before.size() && added.size() < open.size();
-        return withdrawn || movedOneOfSeveral || (!open.isEmpty() && changesMoreThanImages());
+        boolean works =
+                added.size() < open.size() || (HealthChecks.isDeclared(task.getSpec()) && !isOnLoopback(port, task));
+        if (isWithinStart(task)) {
+            return works && isOutOfTime();
+        }
+        return withdrawn || works || (!open.isEmpty() && changesMoreThanImages());
+    }
+
+    /** A database can pass its health check there while it initializes. */
+    private static boolean isOnLoopback(Port port, Task task) {
+        TaskSockets sockets = TaskSockets.of(task);
+        return sockets != null && sockets.binding(port.number()) == TaskSockets.Binding.LOOPBACK;
+    }
+
+    private boolean isOutOfTime() {
+        return !now.isBefore(ProtoTimes.instant(update.getSince())
+                .plus(ProtoTimes.duration(update.getRequest().getTimeout())));
     }
 
     private boolean wasServed(Port port) {
@@ -299,6 +311,18 @@ public final class ExpectedPorts {
         // The startup time includes the wait for a health check, which is over when the task counts as running.
         Instant reported = ProtoTimes.instant(task.getMeta().getUpdatedAt());
         return reported.isBefore(opened) && reported.isAfter(running) ? reported : opened;
+    }
+
+    /** Lists the expected TCP ports that a task does without, except those whose mapping was removed. */
+    public String listClosed(Task task) {
+        TaskSockets sockets = TaskSockets.of(task);
+        return expected.stream()
+                .filter(port -> sockets != null
+                        && !port.udp()
+                        && !wasServed(port)
+                        && sockets.binding(port.number()) != TaskSockets.Binding.REACHABLE)
+                .map(Port::text)
+                .collect(Collectors.joining(", "));
     }
 
     public String listMissing(Task task) {

@@ -3,9 +3,13 @@ package io.skep.control.model;
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeRole;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Distinguishes Skep nodes from Docker Engines. Only Skep nodes can become managers and serve calls from managers. */
@@ -29,6 +33,25 @@ public final class NodeCapabilities {
         return FeatureLevel.inUse(state) >= level
                 || state.nodes().values().stream()
                         .allMatch(node -> node.getRole() != NodeRole.MANAGER || featureLevel(node) >= level);
+    }
+
+    /**
+     * Raises the cluster's feature level if all present and future managers support it; returns whether it is in use.
+     */
+    public static boolean useLevel(Transaction transaction, int level) {
+        if (FeatureLevel.inUse(transaction.state()) >= level) {
+            return true;
+        }
+        Cluster cluster = transaction.state().cluster();
+        List<Node> managers = transaction.state().nodes().values().stream()
+                .filter(node ->
+                        node.getRole() == NodeRole.MANAGER || node.getSpec().getDesiredRole() == NodeRole.MANAGER)
+                .toList();
+        if (cluster == null || managers.isEmpty() || managers.stream().anyMatch(node -> featureLevel(node) < level)) {
+            return false;
+        }
+        transaction.put(Kind.CLUSTER, cluster.toBuilder().setFeatureLevel(level).build());
+        return true;
     }
 
     /** Returns whether a node runs the HTTPS proxy while that is on. */

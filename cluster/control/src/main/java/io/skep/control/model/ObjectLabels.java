@@ -71,7 +71,8 @@ public record ObjectLabels(LabelTarget target, Set<String> keys, Set<String> bef
         return SkepLabel.on(target).stream().filter(label -> keys.contains(label.key()));
     }
 
-    private static List<ObjectLabels> created(LabelTarget target, Annotations wanted) {
+    /** Returns the labels of a new object. */
+    public static List<ObjectLabels> created(LabelTarget target, Annotations wanted) {
         return List.of(new ObjectLabels(target, keys(wanted), Set.of()));
     }
 

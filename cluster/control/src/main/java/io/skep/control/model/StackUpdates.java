@@ -6,6 +6,7 @@ import io.skep.wire.Annotations;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Direct;
 import io.skep.wire.StackUpdate.Phase;
 import java.util.Comparator;
 import java.util.List;
@@ -53,6 +54,16 @@ public final class StackUpdates {
     public static @Nullable StackUpdate activeSafe(ClusterState state, Service service) {
         StackUpdate update = active(state, service);
         return update == null || update.getRequest().getPlain() ? null : update;
+    }
+
+    /** Returns whether an entry of the history records commands for single services. */
+    public static boolean isDirect(StackUpdate update) {
+        return update.getDirect() != Direct.NOT_DIRECT;
+    }
+
+    /** Returns whether an entry of the history records a manual change, and not a deployment by some client. */
+    public static boolean isEdit(StackUpdate update) {
+        return update.getDirect() == Direct.EDIT;
     }
 
     public static boolean isActive(ClusterState state, String stack) {

@@ -183,6 +183,18 @@ public final class RestartSupervisor implements Loop {
         TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
         if (replace) {
             slots.create(transaction, now, service, SlotKey.of(service, task), TaskState.READY);
+            recordRepetition(transaction, task);
+        }
+    }
+
+    /** The task history is too short to tell later that a service is a worker. */
+    private static void recordRepetition(Transaction transaction, Task task) {
+        Service service = transaction.state().services().get(task.getServiceId());
+        if (service != null
+                && !service.getRepeats()
+                && ComposeBehaviour.appliesTo(service)
+                && ComposeBehaviour.hasExitedWithoutPolicy(task)) {
+            transaction.put(Kind.SERVICE, service.toBuilder().setRepeats(true).build());
         }
     }
 

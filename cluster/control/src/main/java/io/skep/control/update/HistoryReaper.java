@@ -12,10 +12,12 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Direct;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
@@ -25,8 +27,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds what finished deployments keep. Successful and failed ones are counted apart, so that no number of failures
- * costs a stack a version that it can return to.
+ * Bounds what finished deployments keep. Successful ones, failed ones and each kind of {@link DirectChanges} are
+ * counted apart, so that no number of the others costs a stack a version that it can return to.
  */
 final class HistoryReaper implements Loop {
     private static final int ENTRIES_MAX = 10;
@@ -37,6 +39,12 @@ final class HistoryReaper implements Loop {
 
     /** Lets a node report that its disk has room again, before another copy gives way. */
     private static final Duration RELIEF_PERIOD = Duration.ofSeconds(30);
+
+    private static final List<Predicate<StackUpdate>> GROUPS = List.of(
+            update -> update.getPhase() == Phase.SUCCEEDED && !StackUpdates.isDirect(update),
+            update -> update.getPhase() != Phase.SUCCEEDED,
+            update -> update.getDirect() == Direct.DEPLOYMENT,
+            StackUpdates::isEdit);
 
     private final SequencedSet<String> toCheck = new TreeSet<>();
     private final Set<String> fullNodes = new TreeSet<>();
@@ -102,6 +110,17 @@ final class HistoryReaper implements Loop {
                 FAILED_COPIES_MAX);
         boolean removed = !StackUpdates.isActive(state, stack)
                 && StackUpdates.services(state, stack).isEmpty();
+        if (removed && history.entries().stream().allMatch(StackUpdates::isDirect)) {
+            // As in Docker, short-lived stacks of other clients leave nothing behind.
+            history.entries().forEach(update -> transaction.remove(Kind.STACK_UPDATE, update.getId()));
+            return;
+        }
+        StackUpdate latest = history.latest();
+        if (DirectChanges.mayLag(latest)
+                && (removed
+                        || isDue(now, ProtoTimes.instant(latest.getFinishedAt()).plus(DirectChanges.WRITE_PERIOD)))) {
+            DirectChanges.complete(transaction, state, latest);
+        }
         trim(transaction, now, new StackHistory(transaction.state(), stack), removed);
     }
 
@@ -124,8 +143,8 @@ final class HistoryReaper implements Loop {
         Set<StackUpdate> holders = new LinkedHashSet<>(newest(history, KeptCopies::exists));
         Set<Long> listed = new TreeSet<>();
         holders.forEach(update -> listed.add(history.replacedBy(update)));
-        for (boolean succeeded : List.of(true, false)) {
-            newest(history, update -> (update.getPhase() == Phase.SUCCEEDED) == succeeded).stream()
+        for (Predicate<StackUpdate> group : GROUPS) {
+            newest(history, group).stream()
                     .limit(ENTRIES_MAX)
                     .filter(update -> !removed
                             || !isDue(
@@ -133,9 +152,12 @@ final class HistoryReaper implements Loop {
                                     ProtoTimes.instant(update.getFinishedAt()).plus(REMOVED_STACK_RETENTION)))
                     .forEach(update -> listed.add(update.getNumber()));
         }
+        long deployed = history.beforeEdits(history.current());
         if (!removed) {
             listed.add(history.current());
-            newest(history, update -> listed.contains(update.getNumber()))
+            history.entry(deployed).ifPresent(holders::add);
+            newest(history, update -> listed.contains(update.getNumber())).stream()
+                    .sorted(Comparator.comparing(StackUpdates::isDirect))
                     .forEach(update -> history.specsOf(update.getNumber()).ifPresent(holders::add));
             holders.addAll(newest(
                     history,
@@ -146,7 +168,7 @@ final class HistoryReaper implements Loop {
         Set<Long> withSpecs = new TreeSet<>();
         for (StackUpdate holder : holders) {
             bytes += holder.getSerializedSize();
-            if (bytes <= SPECS_BYTES_MAX || holder.getNumber() == history.current()) {
+            if (bytes <= SPECS_BYTES_MAX || holder.getNumber() == history.current() || holder.getNumber() == deployed) {
                 withSpecs.add(holder.getNumber());
             }
         }

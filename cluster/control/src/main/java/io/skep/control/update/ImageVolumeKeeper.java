@@ -65,12 +65,9 @@ final class ImageVolumeKeeper {
 
     private static ServiceSpec keeping(ServiceSpec spec, Map<String, Set<String>> anonymous) {
         ServiceSpec.Builder labelled = spec.toBuilder();
-        String key = SkepLabel.BACKUP_MOUNTS.key();
         for (String target : anonymous.getOrDefault(spec.getAnnotations().getName(), Set.of())) {
-            if (canKeep(spec, target) && !BackupMounts.lists(labelled.getAnnotations(), target)) {
-                String listed = labelled.getAnnotations().getLabelsOrDefault(key, "");
-                labelled.getAnnotationsBuilder()
-                        .putLabels(key, (listed.isBlank() ? "" : listed + ",") + MountLabels.normalized(target));
+            if (canKeep(spec, target)) {
+                BackupMounts.add(labelled.getAnnotationsBuilder(), target);
             }
         }
         return labelled.build();

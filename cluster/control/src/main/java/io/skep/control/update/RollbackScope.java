@@ -1,5 +1,7 @@
 package io.skep.control.update;
 
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.access.StackUpdatePolicy;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -18,7 +20,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,14 +43,17 @@ final class RollbackScope {
 
     /** Skips the preceding deployments that never came up, and rules out a rollback to a version that does not work. */
     void chooseTarget(Instant now) {
-        Map<String, Service> previous = byName(update.getPreviousList());
+        Map<String, Service> previous = UpdateRecords.byName(update.getPreviousList());
         for (StackUpdate earlier :
                 StackUpdates.history(state, update.getStack()).reversed()) {
-            if (update.getFirst() || !isUnproven(earlier, now)) {
+            if (StackUpdates.isDirect(earlier)) {
+                continue;
+            }
+            if (update.getFirst() || !isUnproven(earlier, now) || !mayUndo(earlier)) {
                 break;
             }
             update.setReplaces(earlier.getReplaces());
-            Map<String, Service> before = byName(earlier.getPreviousList());
+            Map<String, Service> before = UpdateRecords.byName(earlier.getPreviousList());
             earlier.getAppliedList().forEach(name -> previous.compute(name, (_, _) -> before.get(name)));
             if (earlier.getRequest().getObjects().getCreatedIdsCount() > 0) {
                 update.getRequestBuilder()
@@ -61,6 +65,12 @@ final class RollbackScope {
         if (services(update.getServicesList()).noneMatch(this::works)) {
             update.getRequestBuilder().setKeepFailed(true);
         }
+    }
+
+    private boolean mayUndo(StackUpdate earlier) {
+        return !update.hasCaller()
+                || StackUpdatePolicy.operates(
+                        state, CallerPermissions.of(CallerPermissions.access(state), update.getCaller()), earlier);
     }
 
     private boolean isUnproven(StackUpdate earlier, Instant now) {
@@ -161,11 +171,5 @@ final class RollbackScope {
 
     private Stream<Service> services(List<String> names) {
         return names.stream().map(state.services()::byName).filter(Objects::nonNull);
-    }
-
-    private static Map<String, Service> byName(List<Service> services) {
-        Map<String, Service> byName = new TreeMap<>();
-        services.forEach(service -> byName.put(DisplayFormat.serviceName(service), service));
-        return byName;
     }
 }

@@ -8,7 +8,6 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
-import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ChangeStackUpdate.RollBack;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Service;
@@ -16,11 +15,9 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +37,7 @@ final class RollbackTarget {
         this.update = update;
         this.request = request;
         this.history = new StackHistory(state, update.getStack());
-        this.present = byName(UpdateRecords.snapshot(state, update.getStack()));
+        this.present = UpdateRecords.byName(UpdateRecords.snapshot(state, update.getStack()));
     }
 
     /**
@@ -125,16 +122,18 @@ final class RollbackTarget {
 
     /** Returns null if the last deployment has been undone, so that a repeated request does not go further back. */
     private @Nullable StackUpdate last() {
-        StackUpdate last = history.entry(history.current()).orElse(null);
+        StackUpdate last = history.entry(history.beforeEdits(history.current())).orElse(null);
         if (present.isEmpty()) {
             throw new CommandException(Code.NOT_FOUND, title() + " not found; see skep stack ls");
-        } else if (history.lastApplied()
+        } else if (history.last(each -> StackHistory.wasApplied(each) && !StackUpdates.isEdit(each))
                 .filter(each -> each.getRequest().getPlain() && !StackHistory.tookEffect(each))
                 .isPresent()) {
             return null;
         } else if (last != null && StackHistory.isRollback(last)) {
             StackUpdate undone = state.stackUpdates().get(last.getUndoes());
-            if (last.getRequest().getPlain() && undone != null && undone.getNumber() == history.replacedBy(last)) {
+            if (last.getRequest().getPlain()
+                    && undone != null
+                    && undone.getNumber() == history.beforeEdits(history.replacedBy(last))) {
                 return null;
             }
             throw refusal(title() + " has no previous deploy to return to, because its last deployment was a rollback;"
@@ -169,13 +168,15 @@ final class RollbackTarget {
 
     /** Undoing the last deployment leaves alone the services that it did not change. */
     private Map<String, Service> target(StackUpdate undone) {
-        Map<String, Service> target = byName(undone.getPreviousList());
+        Map<String, Service> target = UpdateRecords.byName(undone.getPreviousList());
         target.replaceAll((name, service) -> service.toBuilder()
                 .setSpec(restorable(service.getSpec(), spec(present, name)))
                 .build());
         if (request.getSpecsOnly() && !request.hasTo()) {
             Set<String> changed = history.entries().stream()
-                    .filter(each -> each.getNumber() > history.replacedBy(undone) && StackHistory.tookEffect(each))
+                    .filter(each -> each.getNumber() > history.replacedBy(undone)
+                            && StackHistory.tookEffect(each)
+                            && !StackUpdates.isEdit(each))
                     .flatMap(each -> each.getServicesList().stream())
                     .collect(Collectors.toSet());
             target.keySet().retainAll(changed);
@@ -236,12 +237,6 @@ final class RollbackTarget {
 
     private static ServiceSpec spec(Map<String, Service> services, String name) {
         return services.getOrDefault(name, Service.getDefaultInstance()).getSpec();
-    }
-
-    private static Map<String, Service> byName(List<Service> services) {
-        Map<String, Service> byName = new TreeMap<>();
-        services.forEach(service -> byName.put(DisplayFormat.serviceName(service), service));
-        return byName;
     }
 
     private String title() {

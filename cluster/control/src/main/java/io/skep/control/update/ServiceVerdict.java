@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.job.RunProgress;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.Constraints;
@@ -13,6 +14,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.orchestrator.Updater;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.JobRun;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
@@ -205,6 +207,18 @@ final class ServiceVerdict {
                 .findFirst();
     }
 
+    /** Returns a warning if its tasks do without ports of the previous version. */
+    Optional<String> portWarning() {
+        return newest.stream()
+                .filter(TaskStates::isServing)
+                .map(ports::listClosed)
+                .filter(closed -> !closed.isEmpty())
+                .findFirst()
+                .map(closed -> "WARNING: service " + DisplayFormat.serviceName(service) + " no longer listens on "
+                        + closed + "; to require a port that is not published, list it in the label "
+                        + SkepLabel.LISTEN_PORTS.key());
+    }
+
     ExpectedPorts ports() {
         return ports;
     }
@@ -236,7 +250,8 @@ final class ServiceVerdict {
      */
     private List<Task> findNewest() {
         Map<String, Task> bySlot = new TreeMap<>();
-        Comparator<Task> order = Comparator.comparing(TaskStates::isDesired)
+        Comparator<Task> order = Comparator.comparing(this::isProvingBatch)
+                .thenComparing(TaskStates::isDesired)
                 .thenComparing(TaskStates::createdAt)
                 .thenComparing(Task::getId);
         for (Task task :
@@ -254,6 +269,14 @@ final class ServiceVerdict {
                                 ? service.getSpec().getReplicated().getReplicas()
                                 : Long.MAX_VALUE)
                 .toList();
+    }
+
+    /** The tasks of a worker may all end before the monitor period does, so a batch of this phase decides its slot. */
+    private boolean isProvingBatch(Task task) {
+        return ComposeBehaviour.hasFinishedBatch(service, task)
+                && hasCompleted(task)
+                && !isOutdated(task)
+                && !TaskStates.statusTime(task).isBefore(ProtoTimes.instant(update.getSince()));
     }
 
     private boolean isOnEligibleNode(Task task) {

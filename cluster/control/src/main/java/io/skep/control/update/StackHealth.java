@@ -108,6 +108,14 @@ final class StackHealth {
                 .orElse("");
     }
 
+    /** Returns a warning for each service that the deployment has changed, and that has closed a port. */
+    List<String> portWarnings(List<Service> services) {
+        return services.stream()
+                .filter(service -> StackUpdates.isOnTrial(update, service))
+                .flatMap(service -> verdict(service).portWarning().stream())
+                .toList();
+    }
+
     /** Returns the most telling problem of these services, or null if all are good. */
     @Nullable
     Problem problem(List<Service> services) {
@@ -163,7 +171,7 @@ final class StackHealth {
 
     private boolean keepsFailing(ServiceVerdict verdict, Task last, List<ServiceVerdict> all) {
         Instant ready = DependencyStartup.readyAt(state, update, verdict.service(), now);
-        if (lacksRestartPolicy(last) && verdict.crashesSince(ready) > 0) {
+        if (ComposeBehaviour.hasExitedWithoutPolicy(last) && verdict.crashesSince(ready) > 0) {
             return true;
         }
         return verdict.crashesSince(ready) >= StackUpdates.CRASHES_MAX
@@ -221,16 +229,11 @@ final class StackHealth {
                         || (VolumeRecords.isMoving(volume) && !VolumeRecords.isReserved(volume)));
     }
 
-    private static boolean lacksRestartPolicy(Task task) {
-        return task.getStatus().getState() == TaskState.COMPLETE
-                && !task.getSpec().hasRestart();
-    }
-
     private static String cause(Service service, Task task) {
         if (ComposeBehaviour.hasFinished(service, task)) {
             return "it exited with 0 instead of listening; if that is intended, add the label "
                     + SkepLabel.LISTEN_PORTS.key() + "=none";
-        } else if (lacksRestartPolicy(task)) {
+        } else if (ComposeBehaviour.hasExitedWithoutPolicy(task)) {
             return "it exited with 0, and is restarted for ever because it has no restart policy; add restart: \"no\""
                     + " if it should run once, or restart: always";
         }

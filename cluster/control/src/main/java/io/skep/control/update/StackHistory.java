@@ -29,6 +29,11 @@ public final class StackHistory {
         return entries;
     }
 
+    /** Returns the newest entry, or an empty one with the number 0. */
+    StackUpdate latest() {
+        return entries.isEmpty() ? StackUpdate.getDefaultInstance() : entries.getLast();
+    }
+
     /** Returns whether a deployment has finished and left the stack with other specs or data. */
     public static boolean tookEffect(StackUpdate update) {
         return update.hasFinishedAt()
@@ -43,14 +48,25 @@ public final class StackHistory {
 
     /** Returns the number of the deployment that is in effect. */
     public long current() {
-        return lastApplied()
+        return last(StackHistory::wasApplied)
                 .map(last -> tookEffect(last) ? last.getNumber() : replacedBy(last))
                 .orElse(0L);
     }
 
-    /** Returns the last deployment that changed the stack, even if that was undone. */
-    Optional<StackUpdate> lastApplied() {
-        return last(update -> tookEffect(update) || update.getPhase() == Phase.ROLLED_BACK);
+    /** Returns whether a deployment changed the stack, even if that was undone. */
+    static boolean wasApplied(StackUpdate update) {
+        return tookEffect(update) || update.getPhase() == Phase.ROLLED_BACK;
+    }
+
+    /** Returns the number of the deployment that an edit was made to. Any other entry's number stays as it is. */
+    long beforeEdits(long number) {
+        // An edit may have left the history before its deployment.
+        if (entry(number).filter(update -> !StackUpdates.isEdit(update)).isPresent()) {
+            return number;
+        }
+        return last(update -> update.getNumber() < number && wasApplied(update) && !StackUpdates.isEdit(update))
+                .map(update -> tookEffect(update) ? update.getNumber() : beforeEdits(replacedBy(update)))
+                .orElse(0L);
     }
 
     /** Returns the number of the deployment whose specs and data a record holds. */

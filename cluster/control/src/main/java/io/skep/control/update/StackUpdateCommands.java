@@ -36,7 +36,10 @@ public final class StackUpdateCommands {
     private static final int TEXT_LENGTH_MAX = 1000;
 
     /** Each phase writes the whole record to the log. */
-    private static final int RECORD_BYTES_MAX = 4 << 20;
+    private static final int SAFE_RECORD_MEBIBYTES_MAX = 4;
+
+    /** Twice the API's largest request. With the services that it changes, it has to fit in one log entry. */
+    private static final int PLAIN_RECORD_MEBIBYTES_MAX = 16;
 
     private final IdSource ids;
     private final StackSpecs specs;
@@ -49,7 +52,7 @@ public final class StackUpdateCommands {
     public CommandResult execute(Transaction transaction, Instant now, Command command) {
         ChangeStackUpdate change = command.getChangeStackUpdate();
         StackUpdate.Builder update =
-                authorized(transaction.state(), command.hasCaller() ? command.getCaller() : null, change.getStack());
+                authorized(transaction.state(), command.hasCaller() ? command.getCaller() : null, change);
         return CommandResults.ofId(
                 switch (change.getChangeCase()) {
                     case START ->
@@ -73,7 +76,9 @@ public final class StackUpdateCommands {
      */
     public String start(
             Transaction transaction, Instant now, @Nullable ApiCaller caller, String stack, StartStackUpdate request) {
-        return start(transaction, now, authorized(transaction.state(), caller, stack), request);
+        ChangeStackUpdate change =
+                ChangeStackUpdate.newBuilder().setStack(stack).setStart(request).build();
+        return start(transaction, now, authorized(transaction.state(), caller, change), request);
     }
 
     private String start(Transaction transaction, Instant now, StackUpdate.Builder update, StartStackUpdate request) {
@@ -122,19 +127,17 @@ public final class StackUpdateCommands {
             update.getRequestBuilder().setTimeout(ProtoTimes.toProto(TIMEOUT_DEFAULT));
         }
         StackUpdate requested = update.build();
-        if (requested.getSerializedSize() > RECORD_BYTES_MAX) {
-            throw invalid("the old and new specs exceed 4 MiB; split the stack");
+        int mebibytesMax = plain ? PLAIN_RECORD_MEBIBYTES_MAX : SAFE_RECORD_MEBIBYTES_MAX;
+        if (requested.getSerializedSize() > mebibytesMax << 20) {
+            throw invalid("the old and new specs exceed " + mebibytesMax + " MiB; split the stack");
         }
         ClusterState after = specs.preview(state, now, requested);
         StackHistory history = new StackHistory(state, update.getStack());
         update.setId(ids.nextId())
-                .setNumber(
-                        history.entries().isEmpty()
-                                ? 1
-                                : history.entries().getLast().getNumber() + 1)
+                .setNumber(history.latest().getNumber() + 1)
                 .setReplaces(history.current())
                 .addAllListeners(ExpectedPorts.observe(state, update.getStack()))
-                .addAllChanges(UpdateChanges.of(state, after, requested));
+                .addAllChanges(UpdateChanges.of(state.services()::byName, after.services()::byName, requested));
         if (plain && StackHistory.isRollback(requested)) {
             return UpdateRecords.enter(transaction, now, update, Phase.REVERTING)
                     .getId();
@@ -178,13 +181,14 @@ public final class StackUpdateCommands {
         return update.getId();
     }
 
-    private static StackUpdate.Builder authorized(ClusterState state, @Nullable ApiCaller caller, String stack) {
-        StackUpdate.Builder update = StackUpdate.newBuilder().setStack(stack);
+    private static StackUpdate.Builder authorized(
+            ClusterState state, @Nullable ApiCaller caller, ChangeStackUpdate change) {
+        StackUpdate.Builder update = StackUpdate.newBuilder().setStack(change.getStack());
         if (caller == null) {
             return update;
         }
         CommandPolicy.Denial denial =
-                StackUpdatePolicy.denial(state, CallerPermissions.of(CallerPermissions.access(state), caller), stack);
+                StackUpdatePolicy.denial(state, CallerPermissions.of(CallerPermissions.access(state), caller), change);
         if (denial != null) {
             throw new CommandException(Code.PERMISSION_DENIED, denial.text());
         }
@@ -197,6 +201,7 @@ public final class StackUpdateCommands {
         if (active != null) {
             StackLock.supersede(transaction, now, active);
         }
+        DirectChanges.complete(transaction, transaction.state(), new StackHistory(transaction.state(), stack).latest());
     }
 
     private static CommandException invalid(String problem) {

@@ -2,11 +2,11 @@ package io.skep.control.update;
 
 import io.skep.common.ControlCharacters;
 import io.skep.control.model.SpecFingerprints;
-import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Summarizes what a deployment changes, in a bounded size, because the summary outlasts its specs. */
@@ -16,12 +16,13 @@ final class UpdateChanges {
 
     private UpdateChanges() {}
 
-    static List<String> of(ClusterState before, ClusterState after, StackUpdate update) {
+    static List<String> of(
+            Function<String, @Nullable Service> before, Function<String, @Nullable Service> after, StackUpdate update) {
         List<String> lines = new ArrayList<>();
         String prefix = update.getStack() + "_";
         for (String name : update.getServicesList()) {
-            Service old = before.services().byName(name);
-            Service next = after.services().byName(name);
+            Service old = before.apply(name);
+            Service next = after.apply(name);
             if (old == null || next == null || !old.getSpec().equals(next.getSpec())) {
                 String line = ControlCharacters.escape(
                         name.substring(name.startsWith(prefix) ? prefix.length() : 0) + ": " + describe(old, next));

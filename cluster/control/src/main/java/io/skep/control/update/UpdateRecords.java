@@ -8,6 +8,7 @@ import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.ScheduleStatus;
@@ -18,6 +19,8 @@ import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Writes the phases and the end of updates. {@link HistoryReaper} bounds what finished ones keep. */
 public final class UpdateRecords {
@@ -111,6 +114,12 @@ public final class UpdateRecords {
     static boolean isLost(ClusterState state, NodeWork work) {
         Node node = state.nodes().get(work.getNodeId());
         return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
+    }
+
+    static Map<String, Service> byName(List<Service> services) {
+        Map<String, Service> byName = new TreeMap<>();
+        services.forEach(service -> byName.put(DisplayFormat.serviceName(service), service));
+        return byName;
     }
 
     /** Returns what is needed to restore the present services of a stack. */

@@ -234,7 +234,7 @@ final class UpdateStep {
         StackHealth.Problem problem =
                 problem(name -> judged.contains(name) || (update.getProtectsData() && wasHealthy(name)));
         if (problem == null && complete) {
-            UpdateRecords.finish(transaction, now, next, Phase.SUCCEEDED);
+            UpdateRecords.finish(transaction, now, next.addAllNotes(health.portWarnings(services)), Phase.SUCCEEDED);
         } else if (problem != null && ((problem.fatal() && !awaitsJob()) || exceeds(timeout()))) {
             next.setFailedService(problem.service()).setFailedTaskId(problem.taskId());
             fail(describe(problem));

@@ -52,6 +52,15 @@ public final class BackupMounts {
                 && targets(service).contains(MountLabels.normalized(target));
     }
 
+    /** Adds a target to a service's label, unless that lists it. */
+    public static void add(Annotations.Builder service, String target) {
+        if (!lists(service.build(), target)) {
+            String key = SkepLabel.BACKUP_MOUNTS.key();
+            String listed = service.getLabelsOrDefault(key, "");
+            service.putLabels(key, (listed.isBlank() ? "" : listed + ",") + MountLabels.normalized(target));
+        }
+    }
+
     /** Returns an anonymous volume for each listed target that a spec does not mount. */
     static List<Mount> imageVolumes(TaskSpec spec, Annotations service) {
         return targets(service).stream()

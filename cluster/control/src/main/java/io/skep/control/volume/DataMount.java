@@ -123,6 +123,7 @@ public record DataMount(
                 .setServiceId(task.getServiceId())
                 .setPerNode(perNode && !pinned)
                 .setPinned(pinned)
-                .setSubpath(subpath);
+                .setSubpath(subpath)
+                .setImage(KeptImageVolumes.declaringImage(task, target));
     }
 }

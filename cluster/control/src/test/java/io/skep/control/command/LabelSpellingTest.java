@@ -6,6 +6,7 @@ import io.skep.common.label.LabelTarget;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.model.ObjectLabels;
 import io.skep.store.Kind;
 import io.skep.wire.Annotations;
 import io.skep.wire.Command;
@@ -26,17 +27,26 @@ class LabelSpellingTest {
     private final TestCluster cluster =
             new TestCluster(1, ControlFixtures.node("oak").build());
 
-    private @Nullable String set(String target, String key) {
+    /** Returns the error or else the warnings, or null without either. */
+    private static @Nullable String set(String target, String key) {
+        TestCluster empty = new TestCluster(1, ControlFixtures.node("oak").build());
         Command.Builder command = LabelCommands.setting(target, Map.of(key, "x"));
         if (command.hasUpdateNode()) {
             command.getUpdateNodeBuilder()
-                    .setNodeVersion(cluster.node("oak").getMeta().getVersion());
+                    .setNodeVersion(empty.node("oak").getMeta().getVersion());
         }
-        return cluster.rejection(command);
+        List<String> warnings = LabelSpelling.warnings(
+                command.hasCreateService()
+                        ? ObjectLabels.of(command.getCreateService().getSpec(), null)
+                        : ObjectLabels.setBy(empty.state(), command.build()));
+        String error = empty.rejection(command);
+        return error != null || warnings.isEmpty() ? error : String.join("\n", warnings);
     }
 
-    private static String suggestion(String written, String meant) {
-        return "unknown label " + written + "; did you mean " + meant + "?";
+    private static String suggestion(String target, String written, String meant) {
+        boolean rejected = meant.matches("io.skep.(proxy.(access|login|login-exempt)|network-mode|security-opt)");
+        return (rejected ? "unknown label " + written : "unknown " + target + " label " + written + " has no effect")
+                + "; did you mean " + meant + "?";
     }
 
     @Test
@@ -46,7 +56,7 @@ class LabelSpellingTest {
                 String key = label.key();
                 String doubled = key + key.charAt(key.length() - 1);
                 for (LabelTarget target : label.targets()) {
-                    assertThat(set(target.toString(), doubled)).isEqualTo(suggestion(doubled, key));
+                    assertThat(set(target.toString(), doubled)).isEqualTo(suggestion(target.toString(), doubled, key));
                 }
             }
         }
@@ -70,7 +80,8 @@ class LabelSpellingTest {
         "node, regsitry, registry"
     })
     void namesTheLabelThatWasMeant(String target, String written, String meant) {
-        assertThat(set(target, "io.skep." + written)).isEqualTo(suggestion("io.skep." + written, "io.skep." + meant));
+        assertThat(set(target, "io.skep." + written))
+                .isEqualTo(suggestion(target, "io.skep." + written, "io.skep." + meant));
     }
 
     @ParameterizedTest
@@ -96,7 +107,7 @@ class LabelSpellingTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"service, backup.comand", "container, nam", "volume, volume.writer"})
+    @CsvSource({"service, proxy.acess", "service, network_mode"})
     void aStoredServiceKeepsItsMisspelledLabel(String target, String name) {
         String key = "io.skep." + name;
         ServiceSpec misspelled = LabelCommands.setting(target, Map.of(key, "x"))
@@ -152,7 +163,7 @@ class LabelSpellingTest {
     }
 
     @Test
-    void otherStoredObjectsKeepTheirMisspelledLabels() {
+    void otherObjectsKeepAndGainMisspelledLabels() {
         Annotations stored = ControlFixtures.name("old")
                 .putLabels("io.skep.rotat", "true")
                 .putLabels("io.skep.registy", "pull")
@@ -173,10 +184,7 @@ class LabelSpellingTest {
             assertThat(relabel(
                             target,
                             stored.toBuilder().putLabels("io.skep.rotates", "x").putLabels("io.skep.Registry", "x")))
-                    .startsWith(
-                            target.equals("node")
-                                    ? "unknown label io.skep.Registry;"
-                                    : "unknown label io.skep.rotates;");
+                    .isNull();
         }
     }
 

@@ -108,6 +108,41 @@ final class ComposeBehaviourTest {
     }
 
     @Test
+    void replicasAreRestartedAndSoIsTheLastOneOfThem() {
+        cluster.create(setup("true"));
+        cluster.scale(SETUP, 2);
+        cluster.runUntilIdle();
+        cluster.running(SETUP).forEach(task -> cluster.report(task.getId(), TaskState.COMPLETE));
+        cluster.advance(Duration.ofMinutes(1));
+        cluster.assertRunning(SETUP, 2);
+
+        cluster.scale(SETUP, 1);
+        cluster.changeLeader();
+        exit(TaskState.COMPLETE);
+        cluster.assertRunning(SETUP, 1);
+    }
+
+    @Test
+    void aServiceThatWasRestartedBeforeItGotTheLabelStillIs() {
+        cluster.create(setup(""));
+        exit(TaskState.COMPLETE);
+        Command.Builder update = Command.newBuilder();
+        update.getUpdateServiceBuilder()
+                .setServiceId(SETUP)
+                .setServiceVersion(cluster.service(SETUP).getMeta().getVersion())
+                .setSpec(setup("true").getSpec());
+        assertThat(cluster.rejection(update)).isNull();
+        cluster.setImage(SETUP, "nginx:2");
+        exit(TaskState.COMPLETE);
+
+        cluster.assertRunning(SETUP, 1);
+        assertThat(ComposeBehaviour.warnings(cluster.service(SETUP)))
+                .singleElement()
+                .asString()
+                .contains("is restarted whenever it exits with 0");
+    }
+
+    @Test
     void aTaskThatWaitsForItsHealthCheckCountsAsStarted() {
         cluster.create(setup("true"));
         while (cluster.agentsStep(task -> task.getStatus().getState() != TaskState.STARTING)) {}

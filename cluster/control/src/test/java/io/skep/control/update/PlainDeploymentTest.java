@@ -9,11 +9,16 @@ import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.isolation.StackIsolation;
+import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.FileTarget;
 import io.skep.wire.Mount;
@@ -31,6 +36,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -294,6 +300,78 @@ final class PlainDeploymentTest {
                         "shop_web 1/1 running, healthy");
     }
 
+    @Test
+    void itTakesMoreThanAThousandServicesAndFourMebibytes() {
+        for (String image : List.of("app:1", "app:2")) {
+            deploy(IntStream.range(0, 1100)
+                    .mapToObj(i -> {
+                        ServiceSpec.Builder spec = spec("s" + i, image);
+                        spec.getReplicatedBuilder().setReplicas(0);
+                        spec.getTaskBuilder().getContainerBuilder().addEnv("A=" + "a".repeat(5000));
+                        return spec;
+                    })
+                    .toArray(ServiceSpec.Builder[]::new));
+            reach(Phase.SUCCEEDED);
+            assertThat(image("s1099")).isEqualTo(image);
+        }
+        assertThat(update().getPreviousCount()).isEqualTo(1102);
+    }
+
+    @Test
+    void anOperatorOfOneServiceDeploysItAndUndoesNothingElse() {
+        Cluster.Builder restricted = Lookups.requireCluster(cluster.state()).toBuilder();
+        restricted
+                .getAccessBuilder()
+                .setEnabled(true)
+                .addRulesBuilder()
+                .setSubject("otto")
+                .setRole(Role.OPERATOR)
+                .addLabels("team=web");
+        cluster.change(transaction -> transaction.put(Kind.CLUSTER, restricted.build()));
+        deploy(ofTeam(spec("web", "app:1")));
+        reach(Phase.SUCCEEDED);
+        deploy(request -> request.setKeepFailed(true), db(BROKEN));
+        Command.Builder cancel = byOtto("app:2", _ -> {});
+        cancel.getChangeStackUpdateBuilder().getCancelBuilder();
+        assertThat(cluster.rejection(cancel)).contains("is not an operator of stack shop");
+        reach(Phase.FAILED);
+
+        run(byOtto(BROKEN, _ -> {}));
+        reach(Phase.ROLLED_BACK);
+        assertThat(List.of(image("web"), image("db"))).containsExactly("app:1", BROKEN);
+        run(byOtto("app:2", _ -> {}));
+        run(cancel);
+        reach(Phase.ROLLED_BACK);
+        run(byOtto("app:2", _ -> {}));
+        reach(Phase.SUCCEEDED);
+        assertThat(image("web")).isEqualTo("app:2");
+
+        for (Consumer<StartStackUpdate.Builder> excess : List.<Consumer<StartStackUpdate.Builder>>of(
+                request -> request.setPlain(false),
+                request -> request.setKey("commit"),
+                request -> request.addRemoveServices("shop_db"),
+                request -> request.addServices(ofTeam(spec("db", "app:2"))),
+                request -> request.addServices(ofTeam(spec("new", "app:2"))))) {
+            assertThat(cluster.rejection(byOtto("app:3", excess))).contains("is not an operator of stack shop");
+        }
+    }
+
+    private static Command.Builder byOtto(String image, Consumer<StartStackUpdate.Builder> options) {
+        Command.Builder command =
+                Command.newBuilder().setCaller(ApiCaller.newBuilder().setName("otto"));
+        options.accept(command.getChangeStackUpdateBuilder()
+                .setStack("shop")
+                .getStartBuilder()
+                .setPlain(true)
+                .addServices(ofTeam(spec("web", image))));
+        return command;
+    }
+
+    private static ServiceSpec.Builder ofTeam(ServiceSpec.Builder spec) {
+        spec.getAnnotationsBuilder().putLabels("team", "web");
+        return spec;
+    }
+
     private void deploy(ServiceSpec.Builder... specs) {
         deploy(_ -> {}, specs);
     }
@@ -357,7 +435,10 @@ final class PlainDeploymentTest {
     }
 
     private StackUpdate update() {
-        return StackUpdates.history(cluster.state(), "shop").getLast();
+        return StackUpdates.history(cluster.state(), "shop").stream()
+                .filter(update -> !StackUpdates.isDirect(update))
+                .toList()
+                .getLast();
     }
 
     private Service service(String name) {

@@ -181,14 +181,50 @@ final class StackHealthTest {
     }
 
     @Test
-    void aSecondPortMayMoveButNotVanishWithANewImage() {
+    void aSecondPortMayMoveOrCloseWithANewImage() {
         program("app:1").listens(80, 0).listens(6881, 0);
         program("app:2").listens(80, 0).listens(17001, 0);
         program("app:3").listens(80, 0);
         assertGood(5, 7, spec("web", "app:1"));
 
         assertGood(40, 43, spec("web", "app:2"));
-        assertFails(300, 303, "does not listen on 17001/tcp", spec("web", "app:3"));
+        assertGood(40, 43, spec("web", "app:3"));
+        assertThat(update().getNotesList())
+                .singleElement()
+                .asString()
+                .startsWith("WARNING: service shop_web no longer listens on 17001/tcp;");
+        assertGood(5, 7, spec("web", "app:1"));
+        assertThat(update().getNotesList()).isEmpty();
+
+        Command.Builder hurried = start(spec("web", "app:3"));
+        hurried.getChangeStackUpdateBuilder()
+                .getStartBuilder()
+                .getTimeoutBuilder()
+                .setSeconds(20);
+        run(hurried);
+        pass(25);
+        assertThat(update().getPhase()).isEqualTo(Phase.SUCCEEDED);
+    }
+
+    @Test
+    void aTaskThatPassesItsHealthCheckMayCloseItsOnlyPortUnlessThatIsPublished() {
+        program("app:1").listens(6060, 0);
+        assertGood(0, 7, checked(spec("web", "app:1")), checked(publish(spec("api", "app:1"), 6060)));
+        assertGood(40, 43, checked(spec("web", "app:2")));
+        assertThat(update().getNotesList()).singleElement().asString().contains("no longer listens on 6060/tcp");
+        assertFails(300, 303, "does not listen on 6060/tcp", checked(publish(spec("api", "app:2"), 6060)));
+    }
+
+    @Test
+    void replicasThatEndShortBatchesAreGoodAndKeepRunning() {
+        for (String image : List.of("worker:1", "worker:2")) {
+            program(image).exits(2, TaskState.COMPLETE);
+            ServiceSpec.Builder worker = label(spec("worker", image), SkepLabel.COMPOSE.key(), "true");
+            worker.getReplicatedBuilder().setReplicas(2);
+            assertGood(2, 15, worker);
+            pass(30);
+            assertThat(cluster.tasks(TaskStates::isDesired)).hasSize(2);
+        }
     }
 
     @Test
@@ -496,6 +532,15 @@ final class StackHealthTest {
 
     private static ServiceSpec.Builder label(ServiceSpec.Builder spec, String key, String value) {
         spec.getAnnotationsBuilder().putLabels(key, value);
+        return spec;
+    }
+
+    private static ServiceSpec.Builder checked(ServiceSpec.Builder spec) {
+        spec.getTaskBuilder()
+                .getContainerBuilder()
+                .getHealthcheckBuilder()
+                .addTest("CMD")
+                .addTest("true");
         return spec;
     }
 

@@ -25,6 +25,7 @@ import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.ReportSessions;
 import io.skep.wire.RotateData;
 import io.skep.wire.SecretSpec;
+import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
@@ -33,9 +34,11 @@ import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import io.skep.wire.VolumeSettings;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -310,19 +313,84 @@ final class StackHistoryTest {
         assertThat(cluster.rejection(rollBack(false))).contains("has no previous deploy");
         finish(plain(db("a", "app:2"), stateless("new", "app:2")), Phase.SUCCEEDED);
         assertThat(last().getChangesList()).containsExactly("a: image app:1 -> app:2", "new: added");
-        var service = Objects.requireNonNull(cluster.state().services().byName("shop_b"));
-        Command.Builder byHand = Command.newBuilder();
-        byHand.getUpdateServiceBuilder()
-                .setServiceId(service.getId())
-                .setServiceVersion(service.getMeta().getVersion())
-                .setSpec(db("b", "app:manual"));
-        run(byHand);
+        edit(db("b", "app:manual"));
         pass(10);
 
         finish(rollBack(false), Phase.SUCCEEDED);
         assertThat(images()).containsExactly("app:1", "app:manual");
         run(rollBack(false));
-        assertThat(numbers()).containsExactly(1L, 2L, 3L);
+        assertThat(numbers()).containsExactly(1L, 2L, 3L, 4L);
+    }
+
+    @Test
+    void aDeploymentByAnotherClientIsOneEntryWhichARollbackUndoes() {
+        finish(plain(db("a", "app:2")), Phase.SUCCEEDED);
+        for (int repetition = 0; repetition < 2; repetition++) {
+            edit(fromDocker(db("a", "app:3")));
+            cluster.changeLeader();
+            edit(fromDocker(stateless("new", "app:3")));
+            pass(10);
+        }
+        assertThat(new StackHistory(cluster.state(), "shop").current()).isEqualTo(3);
+        assertThat(last().getChangesList())
+                .hasSize(2)
+                .endsWith("new: added")
+                .first()
+                .asString()
+                .contains("a: image app:2 -> app:3");
+
+        finish(rollBack(false), Phase.SUCCEEDED);
+        assertThat(images()).containsExactly("app:2", "app:1");
+        finish(rollBack(3, false), Phase.SUCCEEDED);
+        assertThat(images()).containsExactly("app:3", "app:1", "app:3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void directChangesAreBoundedAndCostNoDeploymentOrCopy(boolean deployments) {
+        finish(safe(db("a", "app:2")), Phase.SUCCEEDED);
+        a.rows = 3;
+        finish(plain(db("a", "app:3")), Phase.SUCCEEDED);
+        for (int i = 4; i <= 50; i++) {
+            edit(deployments ? fromDocker(db("b", "app:" + i)) : db("b", "app:" + i));
+        }
+        pass(10);
+        assertThat(numbers()).hasSize(14).startsWith(1L, 2L, 3L, 4L, 41L);
+
+        finish(rollBack(false), Phase.SUCCEEDED);
+        assertThat(images()).isEqualTo(deployments ? List.of("app:3", "app:49") : List.of("app:2", "app:50"));
+        finish(rollBack(3, false), Phase.SUCCEEDED);
+        assertThat(images()).containsExactly("app:3", "app:1");
+        finish(rollBack(true), Phase.SUCCEEDED);
+        assertThat(a.rows).isEqualTo(86);
+    }
+
+    @Test
+    void aLongSeriesOfChangesIsNotWrittenOnceForEach() {
+        Set<Long> versions = new HashSet<>();
+        for (int i = 0; i < 50; i++) {
+            edit(stateless("s" + i, "app:1"));
+            versions.add(entry(2).getMeta().getVersion().getIndex());
+        }
+        cluster.changeLeader();
+        pass(10);
+        assertThat(versions).hasSize(10);
+        assertThat(last().getServicesList()).hasSize(50);
+
+        remove("shop_s7");
+        assertThat(entry(3).getChangesList()).containsExactly("s7: removed");
+    }
+
+    @Test
+    void aServiceWithoutAStackAndARemovedStackOfAnotherClientHaveNoHistory() {
+        edit(ControlFixtures.spec("single", 1));
+        assertThat(cluster.state().stackUpdates().size()).isEqualTo(1);
+        ServiceSpec.Builder moved = ControlFixtures.spec("single", 1);
+        moved.getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "trial");
+        edit(moved);
+        assertThat(StackUpdates.history(cluster.state(), "trial")).hasSize(1);
+        remove("single");
+        assertThat(cluster.state().stackUpdates().size()).isEqualTo(1);
     }
 
     @Test
@@ -425,6 +493,35 @@ final class StackHistoryTest {
         finish(rollBack(2, true), Phase.SUCCEEDED);
         assertThat(a.rows).isEqualTo(86);
         assertThat(images()).containsExactly("app:2", "app:1");
+    }
+
+    /** Creates or updates one service. */
+    private void edit(ServiceSpec.Builder spec) {
+        Service service =
+                cluster.state().services().byName(spec.getAnnotations().getName());
+        Command.Builder command = Command.newBuilder();
+        if (service == null) {
+            command.getCreateServiceBuilder().setSpec(spec);
+        } else {
+            command.getUpdateServiceBuilder()
+                    .setServiceId(service.getId())
+                    .setServiceVersion(service.getMeta().getVersion())
+                    .setSpec(spec);
+        }
+        run(command);
+    }
+
+    private void remove(String name) {
+        Service service = Objects.requireNonNull(cluster.state().services().byName(name));
+        run(Command.newBuilder()
+                .setRemoveService(RemoveServiceRequest.newBuilder().setServiceId(service.getId())));
+    }
+
+    private static ServiceSpec.Builder fromDocker(ServiceSpec.Builder spec) {
+        spec.getAnnotationsBuilder()
+                .putLabels(
+                        "com.docker.stack.image", spec.getTask().getContainer().getImage());
+        return spec;
     }
 
     private void finish(Command.Builder command, Phase outcome) {

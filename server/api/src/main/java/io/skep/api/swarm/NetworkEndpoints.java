@@ -14,7 +14,10 @@ import io.skep.api.json.NetworkJson;
 import io.skep.api.json.NetworkStatusJson;
 import io.skep.api.json.RecordJson;
 import io.skep.common.EngineException;
+import io.skep.common.label.LabelTarget;
+import io.skep.control.command.LabelSpelling;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.ObjectLabels;
 import io.skep.engine.Engine;
 import io.skep.engine.record.ConnectNetwork;
 import io.skep.engine.record.CreateNetwork;
@@ -280,7 +283,7 @@ public final class NetworkEndpoints {
                                 + " network");
             }
             String made = engine.networks().create(RecordJson.read(call, CreateNetwork.getDefaultInstance()));
-            return created(made);
+            return created(made, List.of());
         }
         NetworkSpec spec = NetworkJson.readSpec(in);
         String name = spec.getAnnotations().getName();
@@ -292,13 +295,13 @@ public final class NetworkEndpoints {
                         CreateNetworkRequest.newBuilder().setSpec(spec)))
                 .getNetwork()
                 .getId();
-        return created(id);
+        return created(id, LabelSpelling.warnings(ObjectLabels.created(LabelTarget.NETWORK, spec.getAnnotations())));
     }
 
-    private static Reply created(String id) {
+    private static Reply created(String id, List<String> warnings) {
         return Reply.json(201, JsonOut.object(out -> {
             out.text("Id", id);
-            out.text("Warning", "");
+            out.text("Warning", String.join("\n", warnings));
         }));
     }
 

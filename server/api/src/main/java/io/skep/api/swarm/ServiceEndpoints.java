@@ -8,8 +8,10 @@ import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.VolumeSurveyor;
+import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
@@ -19,8 +21,10 @@ import io.skep.control.explain.BackupExclusions;
 import io.skep.control.explain.UnservedPorts;
 import io.skep.control.explain.WindowsWarnings;
 import io.skep.control.image.WatchedService;
+import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.proxy.ProxyResolver;
+import io.skep.control.volume.KeptImageVolumes;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -41,6 +45,7 @@ import io.skep.wire.UpdateStatus;
 import io.skep.wire.Version;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /services}, except their logs. */
@@ -61,9 +66,9 @@ public final class ServiceEndpoints {
         router.add("POST", "/services/create", this::create);
         router.add("POST", "/services/{id}/update", this::update);
         router.add("DELETE", "/services/{id}", this::remove);
-        router.add("POST", "/skep/services/{id}/start", call -> changeState(call, ChangeServiceState.Action.START));
-        router.add("POST", "/skep/services/{id}/stop", call -> changeState(call, ChangeServiceState.Action.STOP));
-        router.add("POST", "/skep/services/{id}/restart", call -> changeState(call, ChangeServiceState.Action.RESTART));
+        router.add(ServiceRoutes.START, call -> changeState(call, ChangeServiceState.Action.START));
+        router.add(ServiceRoutes.STOP, call -> changeState(call, ChangeServiceState.Action.STOP));
+        router.add(ServiceRoutes.RESTART, call -> changeState(call, ChangeServiceState.Action.RESTART));
     }
 
     private Reply list(Call call) {
@@ -174,7 +179,7 @@ public final class ServiceEndpoints {
         CommandResult result = clusterProvider.execute(command -> volumes.addTo(command)
                 .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
         List<String> warnings =
-                new ArrayList<>(warnings(before, result.getService().getId()));
+                new ArrayList<>(warnings(before, result.getService().getId(), spec));
         warnings.addAll(
                 surveyor.dataChanges().ofService(whole, result.getService().getId()));
         return Reply.json(201, JsonOut.object(out -> {
@@ -199,8 +204,8 @@ public final class ServiceEndpoints {
         ServiceSpec spec = auth != null && !auth.isEmpty()
                 ? withAuth(wanted, auth)
                 : withAuthOf(wanted, current, call.query("registryAuthFrom"));
-        VolumeSurveyor.Result volumes = surveyor.forService(
-                current.getId(), rollback == UpdateServiceRequest.Rollback.NONE ? spec : current.getPreviousSpec());
+        ServiceSpec requested = rollback == UpdateServiceRequest.Rollback.NONE ? spec : current.getPreviousSpec();
+        VolumeSurveyor.Result volumes = surveyor.forService(current.getId(), requested);
         ClusterState before = clusterProvider.cluster().localState();
         ClusterState whole = surveyor.dataChanges().state();
         clusterProvider.execute(command -> volumes.addTo(command)
@@ -209,7 +214,7 @@ public final class ServiceEndpoints {
                         .setServiceVersion(Version.newBuilder().setIndex(version))
                         .setSpec(spec)
                         .setRollback(rollback)));
-        warnings.addAll(warnings(before, current.getId()));
+        warnings.addAll(warnings(before, current.getId(), requested));
         warnings.addAll(surveyor.dataChanges().ofService(whole, current.getId()));
         return Reply.json(JsonOut.object(out -> out.textsOrNull("Warnings", warnings)));
     }
@@ -228,10 +233,15 @@ public final class ServiceEndpoints {
         return kept.build();
     }
 
-    private List<String> warnings(ClusterState before, String serviceId) {
+    private List<String> warnings(ClusterState before, String serviceId, ServiceSpec requested) {
         ClusterState state = clusterProvider.cluster().localState();
         Service service = state.services().get(serviceId);
-        return service == null ? List.of() : warnings(before, state, service);
+        return service == null
+                ? List.of()
+                : Stream.concat(
+                                KeptImageVolumes.warnings(requested, service.getSpec()).stream(),
+                                warnings(before, state, service).stream())
+                        .toList();
     }
 
     /** Returns what the owner should know about a service that has just been created or updated. */
@@ -240,7 +250,8 @@ public final class ServiceEndpoints {
         warnings.addAll(DataPlacementWarnings.of(state, service));
         warnings.addAll(BackupExclusions.warnings(before, state, service));
         warnings.addAll(MountCoverage.updateWarnings(state, service));
-        warnings.addAll(LabelSpelling.warnings(service.getSpec()));
+        warnings.addAll(LabelSpelling.warnings(state, service.getSpec()));
+        warnings.addAll(ComposeBehaviour.warnings(service));
         warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
         warnings.addAll(ProxyResolver.warnings(state, service.getSpec()));
         warnings.addAll(UnservedPorts.warnings(state, service));
@@ -252,11 +263,12 @@ public final class ServiceEndpoints {
         return warnings;
     }
 
-    private Reply changeState(Call call, ChangeServiceState.Action action) {
+    private ServiceRoutes.ChangedService changeState(
+            TypedCall<ServiceRoutes.StateQuery, ?, ?> call, ChangeServiceState.Action action) {
         Service service = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
         ChangeServiceState.Builder change =
                 ChangeServiceState.newBuilder().setServiceId(service.getId()).setAction(action);
-        String seconds = call.query("t");
+        String seconds = call.query().timeoutSeconds();
         if (!seconds.matches("[0-9]{0,6}")) {
             throw new ApiException(400, "invalid timeout \"" + seconds + "\": expected 0 to 999999 seconds");
         }
@@ -264,7 +276,7 @@ public final class ServiceEndpoints {
             change.getGracePeriodBuilder().setSeconds(Long.parseLong(seconds));
         }
         clusterProvider.execute(command -> command.setChangeServiceState(change));
-        return Reply.json(JsonOut.object(out -> out.text("ID", service.getId())));
+        return new ServiceRoutes.ChangedService(service.getId());
     }
 
     private Reply remove(Call call) {

@@ -296,7 +296,7 @@ class DevicesTest {
         awaitReplacement(third);
         assertThat(inTask(worker, "agent", script).lines()).containsExactly("102400", "0 20 46", "1", "0");
         assertThat(manager.docker("service", "update", "-d", "--label-add=io.skep.priviledged=true", "agent")
-                        .expectFailure())
+                        .err())
                 .contains("did you mean io.skep.privileged?");
     }
 

@@ -3,11 +3,11 @@ package io.skep.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Int64Value;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explainer;
-import io.skep.control.explain.Explanation;
-import io.skep.control.explain.Explanation.Finding;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
@@ -90,7 +90,7 @@ class HostAwarenessTest {
         cluster.runUntilIdle();
 
         assertThat(why(cluster, "web").findings())
-                .extracting(Finding::text)
+                .extracting(Explanation.Entry::text)
                 .containsExactly(
                         "subnet 10.9.0.0/24 of network back overlaps the host's network 10.9.0.7/32, so its containers"
                                 + " cannot reach hosts there",
@@ -122,7 +122,9 @@ class HostAwarenessTest {
 
         assertThat(why(cluster, "web").summary()).isEqualTo("1/1 tasks running; 1 node condition needs attention");
         assertThat(why(cluster, "web").findings())
-                .containsExactly(new Finding(
+                .containsExactly(new Explanation.Entry(
+                        FindingCode.NODE_PORT_CONFLICT,
+                        null,
                         List.of("node oak"),
                         0,
                         "port 9100 is in use",

@@ -2,9 +2,9 @@ package io.skep.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explainer;
-import io.skep.control.explain.Explanation.Finding;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
@@ -145,7 +145,9 @@ class PortsAndAliasesTest {
 
     private List<String> why(String name) {
         return new Explainer(cluster.state(), cluster.state(), cluster.world.now())
-                .explain(service(name)).findings().stream().map(Finding::text).toList();
+                .explain(service(name)).findings().stream()
+                        .map(Explanation.Entry::text)
+                        .toList();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.skep.daemon;
 
+import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.EngineException;
@@ -42,7 +43,7 @@ final class AdoptionCommand {
             new HostAdoption(
                             AdoptionCommand::withEngine,
                             key.isEmpty() ? null : UnlockKey.parse(key),
-                            finding -> System.out.println(finding.line()))
+                            finding -> System.out.println(AdoptionFindings.encode(finding)))
                     .run(arguments.getFirst());
             return 0;
         } catch (FileSystemException e) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Message;
+import io.skep.apitypes.finding.Finding;
 import io.skep.common.DurationText;
 import io.skep.common.RegistrySettings;
 import io.skep.common.UpdatedImages;
@@ -12,7 +13,6 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.explain.ImageUpdateFindings;
-import io.skep.control.explain.StatusFinding;
 import io.skep.control.image.UpdateOutlook;
 import io.skep.control.image.UpdateOutlook.State;
 import io.skep.control.image.WatchedService;
@@ -211,7 +211,7 @@ class ImageUpdateStepTest {
         assertThat(advance("6d")).isEmpty();
         registry.fault = "429 Too Many Requests\r\nRetry-After: 3600";
         assertThat(advance("1h")).isEmpty();
-        assertThat(findings()).extracting(StatusFinding::key).containsExactly(key);
+        assertThat(findings()).extracting(Finding::key).containsExactly(key);
         registry.fault = "";
         assertThat(advance("1d")).isEmpty();
         assertThat(findings()).isEmpty();
@@ -219,7 +219,7 @@ class ImageUpdateStepTest {
 
         publish("18.0");
         assertThat(advance("1h")).isEmpty();
-        assertThat(findings()).extracting(StatusFinding::key).hasSize(1).doesNotContain(key);
+        assertThat(findings()).extracting(Finding::key).hasSize(1).doesNotContain(key);
         deploy("db", publish("18.0"), policy);
         assertThat(findings()).isEmpty();
         assertThat(advance("0")).isEmpty();
@@ -452,7 +452,7 @@ class ImageUpdateStepTest {
         return UpdateOutlook.of(WatchedService.all(state).getFirst(), now);
     }
 
-    private List<StatusFinding> findings() {
+    private List<Finding> findings() {
         return ImageUpdateFindings.of(state, state, now);
     }
 

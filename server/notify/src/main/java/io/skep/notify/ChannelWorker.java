@@ -1,8 +1,8 @@
 package io.skep.notify;
 
+import io.skep.apitypes.finding.Finding;
 import io.skep.control.explain.FindingCauses;
 import io.skep.control.explain.QuorumStatus;
-import io.skep.control.explain.StatusFinding;
 import io.skep.control.notification.ProblemTracker;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -113,7 +113,7 @@ final class ChannelWorker {
 
     private void track(ClusterState state, List<Member> members, NotificationChannel channel) {
         Instant now = cluster.now();
-        List<StatusFinding> findings = ClusterFindings.onLeader(state, members, nodeId, now).stream()
+        List<Finding> findings = ClusterFindings.onLeader(state, members, nodeId, now).stream()
                 .filter(finding -> !finding.subject().equals(ClusterFindings.subject(channel)))
                 .toList();
         ProblemTracker.advance(channel, FindingCauses.problems(state, findings, now), now)

@@ -1,12 +1,17 @@
 package io.skep.notify;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.run.BackupStatus;
 import io.skep.common.NodeCondition;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.DataFindings;
-import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingSubjects;
 import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.FollowFindings;
 import io.skep.control.explain.ImageUpdateFindings;
@@ -15,10 +20,6 @@ import io.skep.control.explain.RebootFindings;
 import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.explain.StackUpdateFindings;
-import io.skep.control.explain.StatusFinding;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.Cluster;
@@ -39,9 +40,9 @@ public final class ClusterFindings {
     private ClusterFindings() {}
 
     /** Returns the findings and notices of the optional features. {@code visible} is the caller's view of the state. */
-    public static List<StatusFinding> ofFeatures(
+    public static List<Finding> ofFeatures(
             ClusterState state, ClusterState visible, boolean administrator, Instant now) {
-        List<StatusFinding> findings = new ArrayList<>(new ProxyStatus(state, visible, now).findings());
+        List<Finding> findings = new ArrayList<>(new ProxyStatus(state, visible, now).findings());
         findings.addAll(StackUpdateFindings.of(visible, now));
         findings.addAll(DataFindings.of(state, visible));
         findings.addAll(ReplicaFindings.of(state, visible));
@@ -57,11 +58,11 @@ public final class ClusterFindings {
     }
 
     /** Returns what an administrator's {@code skep status} shows on the leader. */
-    static List<StatusFinding> onLeader(ClusterState state, List<Member> members, String leaderId, Instant now) {
-        List<StatusFinding> findings = new ArrayList<>(new ClusterStatus(state, state, members, now).findings());
+    static List<Finding> onLeader(ClusterState state, List<Member> members, String leaderId, Instant now) {
+        List<Finding> findings = new ArrayList<>(new ClusterStatus(state, state, members, now).findings());
         for (Node node : state.nodes().values()) {
             if (node.getStatus().getState() == NodeStatus.State.READY) {
-                findings.addAll(conditions(Subject.of(node), ClusterConditions.of(state, node).stream()));
+                findings.addAll(conditions(FindingSubjects.of(node), ClusterConditions.of(state, node).stream()));
             }
             if (node.getId().equals(leaderId)) {
                 FloatingAddressStatus.of(
@@ -79,12 +80,12 @@ public final class ClusterFindings {
         return new Subject("channel", channel.getId(), channel.getId());
     }
 
-    private static List<StatusFinding> failingChannels(ClusterState visible) {
+    private static List<Finding> failingChannels(ClusterState visible) {
         return visible.notificationChannels().values().stream()
                 .filter(channel -> !channel.getError().isEmpty())
-                .map(channel -> new StatusFinding(
+                .map(channel -> new Finding(
+                        FindingCode.NOTIFICATION_FAILED,
                         Severity.WARNING,
-                        Category.NOTIFICATION,
                         subject(channel),
                         channel.getError(),
                         new Hint(
@@ -94,30 +95,29 @@ public final class ClusterFindings {
     }
 
     /** Leaves out the leader's backup conditions: {@link #backups} finds them also without a leader. */
-    public static List<StatusFinding> conditions(Subject node, Stream<NodeConditionReport> conditions) {
+    public static List<Finding> conditions(Subject node, Stream<NodeConditionReport> conditions) {
         return conditions
                 .filter(condition -> !condition.getType().equals(NodeCondition.Type.BACKUP.id()))
                 .map(condition -> ClusterStatus.finding(node, condition))
                 .toList();
     }
 
-    private static List<StatusFinding> backups(
-            ClusterState state, ClusterState visible, boolean administrator, Instant now) {
-        List<StatusFinding> findings = new ArrayList<>();
+    private static List<Finding> backups(ClusterState state, ClusterState visible, boolean administrator, Instant now) {
+        List<Finding> findings = new ArrayList<>();
         for (BackupStatus.Step step : new BackupStatus(state, now).steps()) {
             VolumeRecord volume = visible.volumes().get(step.volume());
             if ((step.failed() || step.overdue()) && (administrator || volume != null)) {
                 NodeCondition condition =
                         BackupStatus.condition(volume == null ? step : step.withError(volume.getBackupError()));
-                findings.add(new StatusFinding(
+                findings.add(new Finding(
+                                step.failed() ? FindingCode.BACKUP_FAILED : FindingCode.BACKUP_OVERDUE,
                                 Severity.WARNING,
-                                Category.BACKUP,
                                 step.volume().isEmpty()
                                         ? Subject.CLUSTER
                                         : new Subject("volume", step.volume(), step.volume()),
                                 condition.message(),
                                 List.of(),
-                                StatusFinding.hints(condition.fix()))
+                                Hint.ofFix(condition.fix()))
                         .withKey(step.kind()));
             }
         }
@@ -125,8 +125,7 @@ public final class ClusterFindings {
     }
 
     /** Reports the data that a cluster with a repository does not back up. Most fixes need the admin role. */
-    private static List<StatusFinding> unprotectedData(
-            ClusterState state, ClusterState visible, boolean administrator) {
+    private static List<Finding> unprotectedData(ClusterState state, ClusterState visible, boolean administrator) {
         Cluster cluster = state.cluster();
         if (cluster == null || !cluster.getBackups().hasSettings()) {
             return List.of();
@@ -135,10 +134,10 @@ public final class ClusterFindings {
                 .filter(mount -> mount.isUnprotected()
                         && visible.services().get(mount.service().getId()) != null)
                 .limit(NOTICES_MAX)
-                .map(mount -> new StatusFinding(
+                .map(mount -> new Finding(
+                                FindingCode.MOUNT_NOT_BACKED_UP,
                                 Severity.NOTICE,
-                                Category.BACKUP,
-                                Subject.of(mount.service()),
+                                FindingSubjects.of(mount.service()),
                                 mount.target() + " (" + mount.source() + ") is not backed up: " + mount.reason(),
                                 List.of(),
                                 administrator

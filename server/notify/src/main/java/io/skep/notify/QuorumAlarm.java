@@ -1,10 +1,11 @@
 package io.skep.notify;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.FindingCauses;
+import io.skep.control.explain.FindingSubjects;
 import io.skep.control.explain.QuorumStatus;
-import io.skep.control.explain.StatusFinding;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.notification.ObservedProblem;
 import io.skep.control.notification.ProblemTracker;
 import io.skep.store.ClusterState;
@@ -66,12 +67,12 @@ final class QuorumAlarm {
             return List.of();
         }
         Node node = state.nodes().get(nodeId);
-        Subject self = node == null ? new Subject("node", nodeId, nodeId) : Subject.of(node);
-        List<StatusFinding> findings = new ClusterStatus(state, state, members, now)
+        Subject self = node == null ? new Subject("node", nodeId, nodeId) : FindingSubjects.of(node);
+        List<Finding> findings = new ClusterStatus(state, state, members, now)
                 .findings().stream()
-                        .filter(finding -> finding.category() == StatusFinding.Category.QUORUM)
-                        .map(loss -> new StatusFinding(
-                                loss.severity(), loss.category(), self, loss.message(), loss.details(), loss.hints()))
+                        .filter(finding -> finding.category() == Finding.Category.QUORUM)
+                        .map(loss -> new Finding(
+                                loss.code(), loss.severity(), self, loss.message(), loss.details(), loss.hints()))
                         .toList();
         return FindingCauses.problems(state, findings, now);
     }

@@ -1,13 +1,14 @@
 package io.skep.cli.cluster;
 
+import io.skep.apitypes.finding.AdoptionFindings;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.adopt.AdoptionFinding;
 import io.skep.provision.apply.ProvisionProgress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 
 /** Collects the findings of an adoption for {@code --format json}, and forwards all progress. */
 final class AdoptionReport implements ProvisionProgress {
@@ -26,10 +27,20 @@ final class AdoptionReport implements ProvisionProgress {
     @Override
     public synchronized void note(String text) {
         progress.note(text);
-        AdoptionFinding finding = Objects.requireNonNullElse(AdoptionFinding.parse(text), AdoptionFinding.note(text));
+        add(AdoptionFindings.note(FindingCode.ADOPTION_PROGRESS, text));
+    }
+
+    @Override
+    public synchronized void finding(Finding finding) {
+        progress.finding(finding);
+        add(finding);
+    }
+
+    private void add(Finding finding) {
         findings.add(JsonFields.object(
-                Map.entry("Severity", finding.severity().name().toLowerCase(Locale.ROOT)),
-                Map.entry("Message", finding.text())));
+                Map.entry("Code", JsonEnums.name(finding.code())),
+                Map.entry("Severity", AdoptionFindings.severityName(finding.severity())),
+                Map.entry("Message", finding.message())));
     }
 
     synchronized Map<String, Object> json() {

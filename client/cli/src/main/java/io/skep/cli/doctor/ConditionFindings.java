@@ -1,10 +1,15 @@
 package io.skep.cli.doctor;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.status.ConditionList;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
 import io.skep.common.NodeCondition;
 import io.skep.config.ListenHost;
+import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,11 +45,12 @@ public final class ConditionFindings {
     }
 
     /** Queries the first of the sockets that a Skep daemon listens on. Returns nothing if there is none. */
-    public static List<DoctorFinding> of(List<ListenHost> configured, @Nullable String dockerHost) {
+    public static List<Finding> of(List<ListenHost> configured, @Nullable String dockerHost) {
         List<String> hosts = sockets(configured, dockerHost);
         return CompletableFuture.supplyAsync(() -> query(hosts), Thread::startVirtualThread)
                 .completeOnTimeout(
-                        List.of(DoctorFinding.warn(
+                        List.of(DoctorFindings.warn(
+                                FindingCode.HOST_DAEMON_UNRESPONSIVE,
                                 SUBJECT,
                                 "the daemon did not respond within " + TIMEOUT_SECONDS + " s",
                                 "see journalctl -u skepd")),
@@ -57,17 +63,17 @@ public final class ConditionFindings {
      * Appends the node conditions to the host checks. A containerd condition replaces the OK finding that containerd is
      * installed.
      */
-    public static void addTo(List<DoctorFinding> checks, List<DoctorFinding> conditions) {
-        if (conditions.stream().anyMatch(condition -> condition.subject().equals(CONTAINERD))) {
-            checks.removeIf(check -> check.subject().equals(CONTAINERD) && check.level() == DoctorFinding.Level.OK);
+    public static void addTo(List<Finding> checks, List<Finding> conditions) {
+        if (conditions.stream().anyMatch(condition -> condition.subject().name().equals(CONTAINERD))) {
+            checks.removeIf(check -> check.subject().name().equals(CONTAINERD) && check.severity() == Severity.NOTICE);
         }
         checks.addAll(conditions);
     }
 
-    private static List<DoctorFinding> query(List<String> hosts) {
+    private static List<Finding> query(List<String> hosts) {
         for (String host : hosts) {
             try {
-                return findings(new DaemonClient(host).api().get("/skep/conditions"));
+                return findings(new DaemonClient(host).api().call(StatusRoutes.CONDITIONS.at()));
             } catch (IOException _) {
                 // A stale socket, a Docker Engine, or a socket that this user may not open.
             }
@@ -75,20 +81,23 @@ public final class ConditionFindings {
         return List.of();
     }
 
-    private static List<DoctorFinding> findings(JsonView response) {
-        List<DoctorFinding> findings = new ArrayList<>();
-        for (JsonView condition : response.list("Conditions")) {
-            String node = condition.has("Node") ? "node " + condition.text("Node") + ": " : "";
-            String text = NodeCondition.text(JsonFields.message(condition, "Message"), condition.text("Fix"));
-            String type = JsonFields.text(condition, "Type");
+    private static List<Finding> findings(ConditionList response) {
+        List<Finding> findings = new ArrayList<>();
+        for (ConditionList.Condition condition : response.conditions()) {
+            String node = condition.node().isEmpty() ? "" : "node " + condition.node() + ": ";
+            String text =
+                    NodeCondition.text(JsonFields.printable(UserErrorText.clean(condition.message())), condition.fix());
+            String type = JsonFields.printable(condition.type());
+            // Unlike the code, the type comes from older daemons too.
+            FindingCode code = FindingCode.ofCondition(type);
             String subject = type.equals(NodeCondition.Type.RUNTIME_UNAVAILABLE.id()) && node.isEmpty()
                     ? CONTAINERD
                     : type.replace('_', ' ');
             findings.add(
                     node.isEmpty() && NodeCondition.isBlocking(type)
-                            ? DoctorFinding.fail(subject, text, "")
-                            : DoctorFinding.warn(subject, node + text, ""));
+                            ? DoctorFindings.fail(code, subject, text, "")
+                            : DoctorFindings.warn(code, subject, node + text, ""));
         }
-        return findings.isEmpty() ? List.of(DoctorFinding.ok(SUBJECT, "no node conditions reported")) : findings;
+        return findings.isEmpty() ? List.of(DoctorFindings.ok(SUBJECT, "no node conditions reported")) : findings;
     }
 }

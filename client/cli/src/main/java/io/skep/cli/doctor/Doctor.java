@@ -1,5 +1,8 @@
 package io.skep.cli.doctor;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.ExpiryWarnings;
 import io.skep.certs.tls.TlsMaterial;
@@ -70,48 +73,53 @@ public final class Doctor {
     }
 
     /** Checks the kernel features that containers need. */
-    public List<DoctorFinding> kernel() {
+    public List<Finding> kernel() {
         KernelFeatures kernel = new KernelFeatures(root);
         Optional<String> tooOld = KernelVersion.problem(kernel.release());
         if (tooOld.isPresent()) {
-            return List.of(DoctorFinding.fail(KERNEL, tooOld.get(), KernelVersion.UPGRADE));
+            return List.of(
+                    DoctorFindings.fail(FindingCode.HOST_KERNEL_TOO_OLD, KERNEL, tooOld.get(), KernelVersion.UPGRADE));
         }
         List<Feature> required =
                 Stream.concat(REQUIRED.stream(), NFTABLES.stream()).toList();
         List<Feature> missing = kernel.missing(required);
         if (!missing.isEmpty() && new GuestFindings(root).isContainer()) {
             // The host's module lists are not visible here, and it may still load them on demand.
-            return List.of(DoctorFinding.warn(
+            return List.of(DoctorFindings.warn(
+                    FindingCode.HOST_KERNEL_MODULES_MISSING,
                     KERNEL,
                     "this container's host has not loaded " + names(missing),
                     "load them there with modprobe, and list them in its /etc/modules"));
         }
         if (!missing.isEmpty() && kernel.isReplaced()) {
-            return List.of(DoctorFinding.fail(
+            return List.of(DoctorFindings.fail(
+                    FindingCode.HOST_KERNEL_REPLACED,
                     KERNEL,
                     "the modules of the running kernel " + kernel.release() + " are no longer installed",
                     "reboot the host"));
         }
         if (!kernel.isKnown()) {
-            return List.of(DoctorFinding.warn(
+            return List.of(DoctorFindings.warn(
+                    FindingCode.HOST_CHECK_SKIPPED,
                     KERNEL,
                     "failed to determine the features of kernel " + kernel.release(),
                     "check that it has " + names(required)));
         }
         if (!missing.isEmpty()) {
-            return List.of(DoctorFinding.fail(
+            return List.of(DoctorFindings.fail(
+                    FindingCode.HOST_KERNEL_MODULES_MISSING,
                     KERNEL,
                     kernel.release() + " is missing " + names(missing),
                     "install the extra modules package (Ubuntu on a Raspberry Pi: linux-modules-extra-raspi),"
                             + " or a kernel that has them"));
         }
-        DoctorFinding good =
-                DoctorFinding.ok(KERNEL, kernel.release() + " has " + names(REQUIRED) + " and its NAT modules");
+        Finding good = DoctorFindings.ok(KERNEL, kernel.release() + " has " + names(REQUIRED) + " and its NAT modules");
         return kernel.missing(ENCRYPTION).isEmpty()
-                ? List.of(good, DoctorFinding.ok("encryption", "the kernel supports IPsec ESP"))
+                ? List.of(good, DoctorFindings.ok("encryption", "the kernel supports IPsec ESP"))
                 : List.of(
                         good,
-                        DoctorFinding.warn(
+                        DoctorFindings.warn(
+                                FindingCode.HOST_IPSEC_MISSING,
                                 "encryption",
                                 "the kernel does not support IPsec ESP,"
                                         + " so tasks on encrypted networks run on other nodes",
@@ -123,7 +131,7 @@ public final class Doctor {
     }
 
     /** Suggests memory savings for a host with 1 GiB or less. */
-    public List<DoctorFinding> lowMemory(long memoryBytes) {
+    public List<Finding> lowMemory(long memoryBytes) {
         if (memoryBytes > LOW_MEMORY_BYTES) {
             return List.of();
         }
@@ -137,7 +145,8 @@ public final class Doctor {
             savings.add("a Docker Engine on the same host uses " + ByteSizes.format(110 << 20) + ":"
                     + " systemctl disable --now docker.socket docker.service");
         }
-        return List.of(DoctorFinding.warn(
+        return List.of(DoctorFindings.warn(
+                FindingCode.HOST_MEMORY_LOW,
                 "low memory",
                 "Skep needs up to 256 MiB on a worker and 512 MiB on a manager, and this host has "
                         + ByteSizes.format(memoryBytes),
@@ -145,7 +154,7 @@ public final class Doctor {
     }
 
     /** Checks that the memory cgroup controller is enabled. Raspberry Pi OS disables it by default. */
-    public DoctorFinding memory() {
+    public Finding memory() {
         Path groups = root.resolve("sys/fs/cgroup");
         Path second = groups.resolve("cgroup.controllers");
         boolean isSecond = Files.exists(second);
@@ -153,11 +162,12 @@ public final class Doctor {
                 ? List.of(KernelFeatures.readOrEmpty(second).strip().split(" ")).contains(MEMORY)
                 : Files.exists(groups.resolve(MEMORY));
         if (counted) {
-            return DoctorFinding.ok(
+            return DoctorFindings.ok(
                     MEMORY, "container memory limits are enforced (cgroup v" + (isSecond ? "2" : "1") + ")");
         }
         if (!isSecond && !Files.exists(groups.resolve("cpu"))) {
-            return DoctorFinding.fail(
+            return DoctorFindings.fail(
+                    FindingCode.HOST_CGROUPS_MISSING,
                     MEMORY,
                     "no cgroup file system is mounted at " + groups,
                     "run mount -t cgroup2 none /sys/fs/cgroup");
@@ -168,7 +178,8 @@ public final class Doctor {
                 .findFirst()
                 .map(file -> "to the single line in " + file)
                 .orElse("to the kernel command line");
-        return DoctorFinding.warn(
+        return DoctorFindings.warn(
+                FindingCode.HOST_MEMORY_CGROUP_DISABLED,
                 MEMORY,
                 "the memory cgroup is disabled, so container memory limits are not enforced",
                 "add cgroup_enable=memory cgroup_memory=1 " + place + " and reboot");
@@ -179,15 +190,16 @@ public final class Doctor {
      *
      * @param testRuntime called if a runtime is installed
      */
-    public List<DoctorFinding> binaries(Supplier<DoctorFinding> testRuntime) {
-        List<DoctorFinding> findings = new ArrayList<>();
+    public List<Finding> binaries(Supplier<Finding> testRuntime) {
+        List<Finding> findings = new ArrayList<>();
         Configuration.Engine engine = configuration.engine();
         if (!engine.containerd().isEmpty()) {
             String socket = engine.containerd().replaceFirst("^unix://", "");
             findings.add(
                     Files.exists(Path.of(socket))
-                            ? DoctorFinding.ok("containerd", "socket " + socket)
-                            : DoctorFinding.fail(
+                            ? DoctorFindings.ok("containerd", "socket " + socket)
+                            : DoctorFindings.fail(
+                                    FindingCode.HOST_CONTAINERD_SOCKET_MISSING,
                                     "containerd",
                                     "socket " + socket + " not found",
                                     "start containerd, or remove \"containerd\" from the configuration"));
@@ -195,27 +207,30 @@ public final class Doctor {
             findings.add(binary("containerd", List.of("containerd"), "containerd"));
         }
         String normal = engine.defaultRuntime();
-        DoctorFinding installed = binary(
+        Finding installed = binary(
                 "runtime",
                 normal.isEmpty()
                         ? List.of("crun", "runc")
                         : List.of(engine.runtimes().getOrDefault(normal, normal).split(" ", 2)[0]),
                 "crun");
-        findings.add(installed.level() == DoctorFinding.Level.OK ? testRuntime.get() : installed);
+        findings.add(installed.severity() == Severity.NOTICE ? testRuntime.get() : installed);
         findings.add(binary("nftables", List.of("nft"), "nftables"));
         return findings;
     }
 
     /** Checks for the binary that {@code docker run --init} needs. */
-    public static DoctorFinding init(String path) {
+    public static Finding init(String path) {
         return path.isEmpty()
-                ? DoctorFinding.warn(
-                        "init", "no init binary is installed, so containers with --init fail", "apt install tini")
-                : DoctorFinding.ok("init", path);
+                ? DoctorFindings.warn(
+                        FindingCode.HOST_INIT_MISSING,
+                        "init",
+                        "no init binary is installed, so containers with --init fail",
+                        "apt install tini")
+                : DoctorFindings.ok("init", path);
     }
 
     /** Reports the distribution's containerd if it runs beside Skep's own and has no containers. */
-    public List<DoctorFinding> idleContainerd() {
+    public List<Finding> idleContainerd() {
         Path state = root.resolve("run/containerd");
         if (!configuration.engine().containerd().isEmpty()
                 || !Files.exists(state.resolve("containerd.sock"))
@@ -227,7 +242,8 @@ public final class Doctor {
         try (Stream<Path> paths = Files.walk(tasks, 2)) {
             return paths.anyMatch(path -> path.getNameCount() == tasks.getNameCount() + 2)
                     ? List.of()
-                    : List.of(DoctorFinding.warn(
+                    : List.of(DoctorFindings.warn(
+                            FindingCode.HOST_CONTAINERD_IDLE,
                             "containerd",
                             "the system's containerd runs no containers and uses about " + ByteSizes.format(45 << 20)
                                     + "; Skep starts its own",
@@ -238,18 +254,19 @@ public final class Doctor {
         }
     }
 
-    private DoctorFinding binary(String subject, List<String> names, String debianPackage) {
+    private Finding binary(String subject, List<String> names, String debianPackage) {
         List<String> there = names.stream().filter(isInstalled).toList();
         return there.isEmpty()
-                ? DoctorFinding.fail(
+                ? DoctorFindings.fail(
+                        FindingCode.HOST_BINARY_MISSING,
                         subject,
                         String.join(" or ", names) + " is not installed",
                         "apt install " + debianPackage + ", or set engine to none for a manager that runs no tasks")
-                : DoctorFinding.ok(subject, String.join(", ", there));
+                : DoctorFindings.ok(subject, String.join(", ", there));
     }
 
     /** Checks that no other process uses the API and swarm ports. */
-    public List<DoctorFinding> ports() {
+    public List<Finding> ports() {
         Set<String> ports = new LinkedHashSet<>();
         for (ListenHost host : configuration.hosts()) {
             if (host instanceof ListenHost.Tcp tcp) {
@@ -258,7 +275,7 @@ public final class Doctor {
         }
         ports.addAll(List.of("tcp/2377", "tcp/7946", "udp/7946", "udp/4789"));
         PortOwners owners = new PortOwners(root);
-        List<DoctorFinding> taken = new ArrayList<>();
+        List<Finding> taken = new ArrayList<>();
         for (String port : ports) {
             owners.of(port).filter(owner -> !owner.isSkep()).ifPresent(owner -> {
                 // VXLAN interfaces share a kernel socket, which no process owns.
@@ -268,15 +285,17 @@ public final class Doctor {
             });
         }
         return taken.isEmpty()
-                ? List.of(DoctorFinding.ok("ports", String.join(", ", ports) + " are free or used by Skep"))
+                ? List.of(DoctorFindings.ok("ports", String.join(", ", ports) + " are free or used by Skep"))
                 : taken;
     }
 
-    private static DoctorFinding portInUse(String port, String owner) {
+    private static Finding portInUse(String port, String owner) {
         if (owner.isEmpty()) {
-            return DoctorFinding.fail("ports", port + " is in use", "run as root to see the process");
+            return DoctorFindings.fail(
+                    FindingCode.HOST_PORT_IN_USE, "ports", port + " is in use", "run as root to see the process");
         }
-        return DoctorFinding.fail(
+        return DoctorFindings.fail(
+                FindingCode.HOST_PORT_IN_USE,
                 "ports",
                 port + " is in use by " + owner,
                 owner.startsWith("dockerd ")
@@ -285,7 +304,7 @@ public final class Doctor {
     }
 
     /** Checks the MTU of the default route's interface. */
-    public DoctorFinding mtu() {
+    public Finding mtu() {
         String device = KernelFeatures.readOrEmpty(root.resolve("proc/net/route"))
                 .lines()
                 .map(line -> line.split("\\s+"))
@@ -299,56 +318,63 @@ public final class Doctor {
                                 root.resolve("sys/class/net").resolve(device).resolve("mtu"))
                         .strip();
         if (mtu.isEmpty()) {
-            return DoctorFinding.ok("mtu", "no IPv4 default route to check");
+            return DoctorFindings.ok("mtu", "no IPv4 default route to check");
         }
         return Integer.parseInt(mtu) >= DEFAULT_MTU
-                ? DoctorFinding.ok("mtu", device + " has MTU " + mtu)
-                : DoctorFinding.warn(
+                ? DoctorFindings.ok("mtu", device + " has MTU " + mtu)
+                : DoctorFindings.warn(
+                        FindingCode.HOST_MTU_LOW,
                         "mtu",
                         device + " has MTU " + mtu + ", but Docker Engine nodes assume " + DEFAULT_MTU,
                         "create networks that they use with -o com.docker.network.driver.mtu=" + mtu);
     }
 
     /** Checks the API's TLS certificates. */
-    public List<DoctorFinding> certificates(Instant now) {
+    public List<Finding> certificates(Instant now) {
         Configuration.Tls tls = configuration.tls();
         if (tls.mode() == TlsMode.OFF) {
-            return List.of(DoctorFinding.ok(CERTIFICATES, "TLS is not configured"));
+            return List.of(DoctorFindings.ok(CERTIFICATES, "TLS is not configured"));
         }
         try {
             TlsMaterial material = TlsMaterial.load(
                     tls.mode() == TlsMode.MUTUAL ? tls.caCertificates() : null, tls.certificate(), tls.key());
             var own = material.chain().getFirst();
             if (now.isBefore(own.getNotBefore().toInstant())) {
-                return List.of(DoctorFinding.fail(
+                return List.of(DoctorFindings.fail(
+                        FindingCode.HOST_CERTIFICATE_NOT_YET_VALID,
                         CERTIFICATES,
                         tls.certificate() + " is not valid before "
                                 + own.getNotBefore().toInstant() + "; the current time is " + now,
                         "set the clock"));
             }
-            List<DoctorFinding> findings = new ArrayList<>();
+            List<Finding> findings = new ArrayList<>();
             boolean expired = now.isAfter(own.getNotAfter().toInstant());
             for (String warning :
                     ExpiryWarnings.current(Map.of(tls.certificate().toString(), own), now)) {
                 findings.add(
                         expired
-                                ? DoctorFinding.fail(CERTIFICATES, warning, "")
-                                : DoctorFinding.warn(CERTIFICATES, warning, ""));
+                                ? DoctorFindings.fail(FindingCode.API_CERTIFICATE_EXPIRY, CERTIFICATES, warning, "")
+                                : DoctorFindings.warn(FindingCode.API_CERTIFICATE_EXPIRY, CERTIFICATES, warning, ""));
             }
             material.roots()
                     .forEach(authority -> ExpiryWarnings.current(
                                     Map.of("the CA certificate in " + tls.caCertificates(), authority), now)
-                            .forEach(warning -> findings.add(DoctorFinding.warn(CERTIFICATES, warning, ""))));
+                            .forEach(warning -> findings.add(DoctorFindings.warn(
+                                    FindingCode.API_CERTIFICATE_EXPIRY, CERTIFICATES, warning, ""))));
             return findings.isEmpty()
-                    ? List.of(DoctorFinding.ok(
+                    ? List.of(DoctorFindings.ok(
                             CERTIFICATES, "valid until " + own.getNotAfter().toInstant()))
                     : findings;
         } catch (CredentialException e) {
             return List.of(
                     e.getCause() instanceof java.nio.file.AccessDeniedException
-                            ? DoctorFinding.warn(
-                                    CERTIFICATES, String.valueOf(e.getMessage()), "run as root to check them")
-                            : DoctorFinding.fail(
+                            ? DoctorFindings.warn(
+                                    FindingCode.HOST_CHECK_SKIPPED,
+                                    CERTIFICATES,
+                                    String.valueOf(e.getMessage()),
+                                    "run as root to check them")
+                            : DoctorFindings.fail(
+                                    FindingCode.HOST_CERTIFICATE_UNUSABLE,
                                     CERTIFICATES,
                                     String.valueOf(e.getMessage()),
                                     "create them with skep certs, see docs/guides/certificates.md"));
@@ -356,7 +382,7 @@ public final class Doctor {
     }
 
     /** Checks the free disk space for images and cluster state. */
-    public DoctorFinding disk() {
+    public Finding disk() {
         Path directory = configuration.dataRoot().toAbsolutePath();
         while (!Files.exists(directory) && directory.getParent() != null) {
             directory = directory.getParent();
@@ -365,14 +391,14 @@ public final class Doctor {
         return disk(directory.toFile().getUsableSpace());
     }
 
-    DoctorFinding disk(long freeBytes) {
+    Finding disk(long freeBytes) {
         String message = ByteSizes.format(freeBytes) + " free for " + configuration.dataRoot();
         String fix = "remove unused data with skep node prune, or move data-root to a larger disk";
         if (freeBytes < DISK_REQUIRED_BYTES) {
-            return DoctorFinding.fail("disk", "only " + message, fix);
+            return DoctorFindings.fail(FindingCode.HOST_DISK_LOW, "disk", "only " + message, fix);
         }
         return freeBytes < DISK_RECOMMENDED_BYTES
-                ? DoctorFinding.warn("disk", "only " + message, fix)
-                : DoctorFinding.ok("disk", message);
+                ? DoctorFindings.warn(FindingCode.HOST_DISK_LOW, "disk", "only " + message, fix)
+                : DoctorFindings.ok("disk", message);
     }
 }

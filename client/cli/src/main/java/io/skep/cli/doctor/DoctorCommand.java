@@ -1,5 +1,8 @@
 package io.skep.cli.doctor;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.certs.PrivateFiles;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
@@ -21,7 +24,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -139,19 +141,19 @@ public final class DoctorCommand implements Callable<Integer> {
 
     private List<Map<String, Object>> hostReport() throws IOException {
         try {
-            return checkHost().stream().map(DoctorCommand::json).toList();
+            return checkHost().stream().map(DoctorFindings::json).toList();
         } catch (ConfigurationException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
-    private List<DoctorFinding> checkHost() throws IOException {
+    private List<Finding> checkHost() throws IOException {
         Configuration configuration = LoadedConfiguration.load(
                         DaemonArguments.parse(flags), HostEnvironment.ofThisProcess(false))
                 .configuration();
         Doctor doctor = new Doctor(
                 Path.of("/"), configuration, name -> SearchPath.find(name).isPresent());
-        List<DoctorFinding> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         if (Files.exists(Path.of("/proc/self"))) {
             if (configuration.engine().enabled()) {
                 findings.addAll(new GuestFindings(Path.of("/")).all(configuration.dataRoot()));
@@ -178,44 +180,38 @@ public final class DoctorCommand implements Callable<Integer> {
         return findings;
     }
 
-    private int print(List<DoctorFinding> findings) {
+    private int print(List<Finding> findings) {
         if (format.isJson()) {
-            terminal.printJson(findings.stream().map(DoctorCommand::json).toList());
+            terminal.printJson(findings.stream().map(DoctorFindings::json).toList());
         } else {
-            findings.forEach(terminal.out()::println);
+            findings.stream().map(DoctorFindings::line).forEach(terminal.out()::println);
         }
-        return findings.stream().anyMatch(each -> each.level() == DoctorFinding.Level.FAIL)
+        return findings.stream().anyMatch(each -> each.severity() == Severity.CRITICAL)
                 ? CommandLine.ExitCode.SOFTWARE
                 : CommandLine.ExitCode.OK;
     }
 
-    static DoctorFinding clock(boolean synchronised) {
+    static Finding clock(boolean synchronised) {
         return synchronised
-                ? DoctorFinding.ok("time", "the clock is synchronized")
-                : DoctorFinding.warn(
+                ? DoctorFindings.ok("time", "the clock is synchronized")
+                : DoctorFindings.warn(
+                        FindingCode.HOST_CLOCK_UNSYNCHRONIZED,
                         "time",
                         "the clock is not synchronized, and certificate validation depends on it",
                         "apt install systemd-timesyncd, then timedatectl set-ntp true");
     }
 
     /** Reports the running JVM, and warns if the package lacks its AOT cache. */
-    private static DoctorFinding java() {
+    private static Finding java() {
         String what = Runtime.version() + " in " + System.getProperty("java.home");
         // Only the launcher of the daemon's package sets this property to the build's directory of native libraries.
         String libraries = System.getProperty("java.library.path", "");
         return !libraries.endsWith("/native") || Files.exists(Path.of(libraries).resolveSibling("aot.flags"))
-                ? DoctorFinding.ok("java", what)
-                : DoctorFinding.warn(
+                ? DoctorFindings.ok("java", what)
+                : DoctorFindings.warn(
+                        FindingCode.HOST_AOT_CACHE_MISSING,
                         "java",
                         what + ", without the AOT cache for faster startup",
                         "run bin/lib/train in Skep's installation directory, with 450 MiB of memory available");
-    }
-
-    private static Map<String, Object> json(DoctorFinding finding) {
-        return JsonFields.object(
-                Map.entry("Level", finding.level().name().toLowerCase(Locale.ROOT)),
-                Map.entry("Subject", finding.subject()),
-                Map.entry("Message", finding.message()),
-                Map.entry("Fix", finding.fix()));
     }
 }

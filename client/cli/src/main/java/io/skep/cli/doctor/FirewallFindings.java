@@ -1,12 +1,16 @@
 package io.skep.cli.doctor;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.status.NetworkCheckReport;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonTree;
-import io.skep.common.JsonView;
 import io.skep.common.network.FirewallAdvice;
 import io.skep.common.network.FirewallAdvice.Port;
 import io.skep.config.ListenHost;
+import io.skep.dashboard.UserErrorText;
 import io.skep.linux.SearchPath;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -35,8 +39,8 @@ public final class FirewallFindings {
     private FirewallFindings() {}
 
     /** Returns the findings, given the value of {@code DOCKER_HOST}. */
-    public static List<DoctorFinding> of(List<ListenHost> listeners, @Nullable String dockerHost) {
-        List<DoctorFinding> findings = new ArrayList<>(ofRules(listeners));
+    public static List<Finding> of(List<ListenHost> listeners, @Nullable String dockerHost) {
+        List<Finding> findings = new ArrayList<>(ofRules(listeners));
         // ConditionFindings reports a hung daemon, so a timeout is ignored here.
         findings.addAll(CompletableFuture.supplyAsync(
                         () -> ConditionFindings.sockets(listeners, dockerHost).stream()
@@ -50,12 +54,16 @@ public final class FirewallFindings {
         return findings;
     }
 
-    static List<DoctorFinding> ofRules(List<ListenHost> listeners) {
+    static List<Finding> ofRules(List<ListenHost> listeners) {
         List<InputChain> filters;
         try {
             filters = read();
         } catch (IOException e) {
-            return List.of(DoctorFinding.warn(FIREWALL, "failed to read this host's firewall rules", "run as root"));
+            return List.of(DoctorFindings.warn(
+                    FindingCode.HOST_CHECK_SKIPPED,
+                    FIREWALL,
+                    "failed to read this host's firewall rules",
+                    "run as root"));
         }
         List<Port> api = new ArrayList<>();
         for (ListenHost listener : listeners) {
@@ -63,22 +71,28 @@ public final class FirewallFindings {
                 api.add(new Port(tcp.port(), "tcp"));
             }
         }
-        List<DoctorFinding> findings = new ArrayList<>();
-        addBlocked(findings, filters, api, "remote clients cannot reach the API");
-        addBlocked(findings, filters, SWARM_PORTS, "other swarm nodes cannot reach this one");
+        List<Finding> findings = new ArrayList<>();
+        addBlocked(FindingCode.HOST_FIREWALL_BLOCKS_API, findings, filters, api, "remote clients cannot reach the API");
+        addBlocked(
+                FindingCode.HOST_FIREWALL_BLOCKS_SWARM,
+                findings,
+                filters,
+                SWARM_PORTS,
+                "other swarm nodes cannot reach this one");
         return findings.isEmpty()
-                ? List.of(DoctorFinding.ok(FIREWALL, "no firewall rule on this host blocks Skep's ports"))
+                ? List.of(DoctorFindings.ok(FIREWALL, "no firewall rule on this host blocks Skep's ports"))
                 : findings;
     }
 
     private static void addBlocked(
-            List<DoctorFinding> findings, List<InputChain> filters, List<Port> ports, String effect) {
+            FindingCode code, List<Finding> findings, List<InputChain> filters, List<Port> ports, String effect) {
         List<Port> blocked = ports.stream()
                 .distinct()
                 .filter(port -> filters.stream().anyMatch(filter -> filter.blocks(port)))
                 .toList();
         if (!blocked.isEmpty()) {
-            findings.add(DoctorFinding.warn(
+            findings.add(DoctorFindings.warn(
+                    code,
                     FIREWALL,
                     "this host blocks " + blocked.stream().map(Port::toString).collect(Collectors.joining(", "))
                             + ", so " + effect,
@@ -109,23 +123,29 @@ public final class FirewallFindings {
         return filters;
     }
 
-    private static List<DoctorFinding> ofPaths(String socket) {
-        JsonView answer;
+    private static List<Finding> ofPaths(String socket) {
+        List<NetworkCheckReport.BlockedPath> paths;
         try {
-            answer = new DaemonClient(socket).api().get("/skep/network/check?scope=paths&wait=3");
+            paths = new DaemonClient(socket)
+                    .api()
+                    .call(StatusRoutes.NETWORK_CHECK.at().withQuery(new NetworkCheckReport.Query("paths", "3")))
+                    .paths();
         } catch (IOException e) {
             // skepd is stopped, has no engine, or this user may not use it.
             return List.of();
         }
-        if (!answer.has("Paths")) {
+        if (paths == null) {
             return List.of();
         }
-        List<DoctorFinding> findings = new ArrayList<>();
-        for (JsonView path : answer.list("Paths")) {
-            findings.add(DoctorFinding.fail(
-                    PATHS, JsonFields.message(path, "Message"), String.join(COMMAND, JsonFields.texts(path, "Fix"))));
+        List<Finding> findings = new ArrayList<>();
+        for (NetworkCheckReport.BlockedPath path : paths) {
+            findings.add(DoctorFindings.fail(
+                    FindingCode.NODE_DATA_PATH,
+                    PATHS,
+                    JsonFields.printable(UserErrorText.clean(path.message())),
+                    path.fix().stream().map(JsonFields::printable).collect(Collectors.joining(COMMAND))));
         }
-        return findings.isEmpty() ? List.of(DoctorFinding.ok(PATHS, "no path to another node is blocked")) : findings;
+        return findings.isEmpty() ? List.of(DoctorFindings.ok(PATHS, "no path to another node is blocked")) : findings;
     }
 
     private static String output(String... command) throws IOException {

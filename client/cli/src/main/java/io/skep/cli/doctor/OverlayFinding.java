@@ -1,5 +1,7 @@
 package io.skep.cli.doctor;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.linux.OverlayProbe;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,20 +13,28 @@ final class OverlayFinding {
 
     private OverlayFinding() {}
 
-    static DoctorFinding of(Path dataRoot) {
+    static Finding of(Path dataRoot) {
         Path directory = dataRoot.toAbsolutePath().resolve("containerd");
         while (!Files.exists(directory) && directory.getParent() != null) {
             directory = directory.getParent();
         }
         try {
             if (!Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0)) {
-                return DoctorFinding.warn(SUBJECT, "not tested: only root can mount", "run sudo skep doctor");
+                return DoctorFindings.warn(
+                        FindingCode.HOST_CHECK_SKIPPED,
+                        SUBJECT,
+                        "not tested: only root can mount",
+                        "run sudo skep doctor");
             }
             return OverlayProbe.works(Files.createTempDirectory(directory, ".skep-doctor"))
-                    ? DoctorFinding.ok(SUBJECT, "the file system of " + dataRoot + " can hold overlay mounts")
-                    : DoctorFinding.fail(SUBJECT, OverlayProbe.problem(dataRoot), OverlayProbe.FIX);
+                    ? DoctorFindings.ok(SUBJECT, "the file system of " + dataRoot + " can hold overlay mounts")
+                    : DoctorFindings.fail(
+                            FindingCode.HOST_OVERLAY_UNSUPPORTED,
+                            SUBJECT,
+                            OverlayProbe.problem(dataRoot),
+                            OverlayProbe.FIX);
         } catch (IOException e) {
-            return DoctorFinding.warn(SUBJECT, "not tested: " + e.getMessage(), "");
+            return DoctorFindings.warn(FindingCode.HOST_CHECK_SKIPPED, SUBJECT, "not tested: " + e.getMessage(), "");
         }
     }
 }

@@ -1,5 +1,8 @@
 package io.skep.cli.doctor;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.config.Configuration;
 import io.skep.provision.host.ReplicationFacts;
@@ -19,7 +22,7 @@ final class ReplicationFindings {
     private ReplicationFindings() {}
 
     /** Returns the findings, given the value of {@code DOCKER_HOST}. */
-    static List<DoctorFinding> of(Configuration configuration, @Nullable String dockerHost) {
+    static List<Finding> of(Configuration configuration, @Nullable String dockerHost) {
         List<String> sockets = ConditionFindings.sockets(configuration.hosts(), dockerHost);
         // ConditionFindings reports a hung daemon, so a timeout is ignored here.
         String link = CompletableFuture.supplyAsync(() -> advertisedLink(sockets), Thread::startVirtualThread)
@@ -28,20 +31,35 @@ final class ReplicationFindings {
         try {
             return of(ReplicationFacts.ofThisHost(configuration.dataRoot(), link));
         } catch (IOException e) {
-            return List.of(DoctorFinding.warn(SUBJECT, "failed to check this host: " + e.getMessage(), ""));
+            return List.of(DoctorFindings.warn(
+                    FindingCode.HOST_CHECK_SKIPPED, SUBJECT, "failed to check this host: " + e.getMessage(), ""));
         }
     }
 
-    static List<DoctorFinding> of(ReplicationFacts facts) {
+    static List<Finding> of(ReplicationFacts facts) {
         if (facts.drawbacks().isEmpty()) {
-            return List.of(DoctorFinding.ok(SUBJECT, "DRBD 8.4 and drbd-utils are installed"));
+            return List.of(DoctorFindings.ok(SUBJECT, "DRBD 8.4 and drbd-utils are installed"));
         }
         return facts.drawbacks().stream()
                 .map(drawback -> facts.hasReplicas()
-                        ? DoctorFinding.warn(SUBJECT, drawback.message(), drawback.fix())
-                        : new DoctorFinding(
-                                DoctorFinding.Level.OK, SUBJECT, "optional: " + drawback.message(), drawback.fix()))
+                        ? DoctorFindings.warn(code(drawback), SUBJECT, drawback.message(), drawback.fix())
+                        : DoctorFindings.of(
+                                code(drawback),
+                                Severity.NOTICE,
+                                SUBJECT,
+                                "optional: " + drawback.message(),
+                                drawback.fix()))
                 .toList();
+    }
+
+    private static FindingCode code(ReplicationFacts.Drawback drawback) {
+        return switch (drawback) {
+            case NO_MODULE -> FindingCode.HOST_DRBD_MISSING;
+            case OTHER_MODULE -> FindingCode.HOST_DRBD_VERSION;
+            case NO_TOOLS -> FindingCode.HOST_DRBD_TOOLS_MISSING;
+            case SD_CARD -> FindingCode.HOST_REPLICAS_ON_SD_CARD;
+            case WIFI -> FindingCode.HOST_REPLICAS_OVER_WIFI;
+        };
     }
 
     /** Returns the interface that has the node's address in its cluster, or an empty string. */

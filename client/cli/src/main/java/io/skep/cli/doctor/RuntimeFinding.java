@@ -1,5 +1,7 @@
 package io.skep.cli.doctor;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.ChildJvm;
 import io.skep.config.Configuration;
 import java.io.IOException;
@@ -14,7 +16,7 @@ final class RuntimeFinding {
 
     private RuntimeFinding() {}
 
-    static DoctorFinding of(Configuration.Engine engine) {
+    static Finding of(Configuration.Engine engine) {
         if (ClassLoader.getSystemResource(MAIN_CLASS.replace('.', '/') + ".class") == null) {
             return notTested("this skep has no daemon", "run the skep that is installed with skepd");
         }
@@ -36,21 +38,26 @@ final class RuntimeFinding {
         }
     }
 
-    private static DoctorFinding of(String working, List<String> problems) {
+    private static Finding of(String working, List<String> problems) {
         String reasons = String.join("; ", problems);
         if (working.isEmpty()) {
-            return DoctorFinding.fail(
-                    SUBJECT, reasons, "reinstall or upgrade the runtime, or set \"default-runtime\" to another");
+            return DoctorFindings.fail(
+                    FindingCode.HOST_RUNTIME_FAILED,
+                    SUBJECT,
+                    reasons,
+                    "reinstall or upgrade the runtime, or set \"default-runtime\" to another");
         }
         return problems.isEmpty()
-                ? DoctorFinding.ok(SUBJECT, working + " ran a test container")
-                : DoctorFinding.warn(
+                ? DoctorFindings.ok(SUBJECT, working + " ran a test container")
+                : DoctorFindings.warn(
+                        FindingCode.HOST_RUNTIME_FALLBACK,
                         SUBJECT,
                         reasons + "; skepd uses " + working + ", which ran a test container",
                         "upgrade crun, or set \"default-runtime\" to " + working);
     }
 
-    private static DoctorFinding notTested(String reason, String fix) {
-        return DoctorFinding.warn(SUBJECT, "installed, but not tested: " + reason, fix);
+    private static Finding notTested(String reason, String fix) {
+        return DoctorFindings.warn(
+                FindingCode.HOST_CHECK_SKIPPED, SUBJECT, "installed, but not tested: " + reason, fix);
     }
 }

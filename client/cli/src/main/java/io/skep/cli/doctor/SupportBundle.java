@@ -1,5 +1,10 @@
 package io.skep.cli.doctor;
 
+import io.skep.apitypes.log.DaemonLogQuery;
+import io.skep.apitypes.log.LogRoutes;
+import io.skep.apitypes.status.StatusRoutes;
+import io.skep.apitypes.usage.UsageReport;
+import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
@@ -21,7 +26,6 @@ import java.util.function.Supplier;
 final class SupportBundle {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int CONCURRENT_REQUESTS_MAX = 8;
-    private static final String LOG = "/skep/daemon-log";
 
     private final Supplier<ApiClient> clients;
 
@@ -42,10 +46,11 @@ final class SupportBundle {
         archive.add("version.json", version::fields);
         try (ExecutorService threads = Executors.newFixedThreadPool(
                 CONCURRENT_REQUESTS_MAX, Thread.ofVirtual().factory())) {
-            threads.execute(
-                    () -> archive.add("status.json", () -> get("/skep/status").fields()));
-            threads.execute(() ->
-                    archive.add("conditions.json", () -> get("/skep/conditions").fields()));
+            threads.execute(() -> archive.add(
+                    "status.json", () -> get(StatusRoutes.STATUS.at().uri()).fields()));
+            threads.execute(() -> archive.add(
+                    "conditions.json",
+                    () -> get(StatusRoutes.CONDITIONS.at().uri()).fields()));
             threads.execute(() -> archive.add(
                     "nodes.json",
                     () -> get("/nodes").list().stream()
@@ -53,16 +58,17 @@ final class SupportBundle {
                             .toList()));
             try {
                 // Unlike /nodes, this lists the nodes without a quorum too.
-                JsonView usage = get("/skep/usage");
+                JsonView usage = get(UsageRoutes.CURRENT.at().uri());
                 archive.add("usage.json", usage::fields);
-                for (JsonView node : usage.list("Nodes")) {
-                    String name = (node.text("Name") + "-" + node.text("ID")).replaceAll("[^\\w.-]", "_");
-                    String path = LOG + "?node=" + ApiRequest.encode(node.text("ID"));
-                    threads.execute(() -> archive.add("logs/" + name + ".log", () -> text(path)));
+                for (UsageReport.Node node :
+                        UsageRoutes.CURRENT.response().read(usage).nodes()) {
+                    String name = (node.name() + "-" + node.id()).replaceAll("[^\\w.-]", "_");
+
+                    threads.execute(() -> archive.add("logs/" + name + ".log", () -> log(node.id())));
                 }
             } catch (IOException e) {
                 archive.addMissing("the logs of other nodes", e);
-                archive.add("logs/daemon.log", () -> text(LOG));
+                archive.add("logs/daemon.log", () -> log(""));
             }
         }
         return archive;
@@ -99,7 +105,11 @@ final class SupportBundle {
         return clients.get().get(path, TIMEOUT);
     }
 
-    private String text(String path) throws IOException {
-        return new String(clients.get().download(ApiRequest.get(path).withTimeout(TIMEOUT)), StandardCharsets.UTF_8);
+    private String log(String nodeId) throws IOException {
+        return new String(
+                clients.get()
+                        .download(ApiRequest.of(LogRoutes.DAEMON_LOG.at().withQuery(new DaemonLogQuery(nodeId)))
+                                .withTimeout(TIMEOUT)),
+                StandardCharsets.UTF_8);
     }
 }

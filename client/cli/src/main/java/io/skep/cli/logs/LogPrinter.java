@@ -1,12 +1,13 @@
 package io.skep.cli.logs;
 
+import io.skep.apitypes.log.LogSearchEntry;
 import io.skep.cli.command.LogText;
 import io.skep.common.ControlCharacters;
-import io.skep.common.JsonView;
 import java.io.PrintWriter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Prints log lines after the names of their tasks. Colors are the only escape sequences that reach a terminal. */
@@ -42,14 +43,14 @@ final class LogPrinter {
                 source.startsWith(stackPrefix) ? source.substring(stackPrefix.length()) : source);
     }
 
-    void print(JsonView line) {
-        String origin = line.text("TaskID") + line.text("Stream");
+    void print(LogSearchEntry line) {
+        String origin = line.taskId() + line.stream();
         if (!origin.equals(unfinished)) {
             endLine();
-            out.print((prefixes ? prefix(line.text("Source")) : "")
-                    + (timestamps ? ControlCharacters.escape(line.text("Time")) + " " : ""));
+            out.print((prefixes ? prefix(line.source()) : "")
+                    + (timestamps ? ControlCharacters.escape(line.time()) + " " : ""));
         }
-        String text = line.text("Text");
+        String text = Objects.requireNonNull(line.text());
         int ending = text.endsWith("\r\n") ? 2 : text.endsWith("\n") ? 1 : 0;
         out.print(LogText.printable(text.substring(0, text.length() - ending), color));
         unfinished = origin;

@@ -1,5 +1,8 @@
 package io.skep.cli.logs;
 
+import io.skep.apitypes.log.LogRoutes;
+import io.skep.apitypes.log.LogSearchEntry;
+import io.skep.apitypes.log.LogSearchQuery;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
@@ -19,8 +22,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -153,7 +156,7 @@ public final class LogsCommand implements Callable<Integer> {
             selected.add("stack:" + stack);
         }
         try {
-            print(api, path(selected, stack), stack);
+            print(api, request(selected, stack), stack);
         } catch (ApiStatusException e) {
             throw e.status() == 404 && resolver != null ? withAdvice(e, resolver) : e;
         }
@@ -203,34 +206,36 @@ public final class LogsCommand implements Callable<Integer> {
                 .orElse(notFound);
     }
 
-    private String path(List<String> selected, @Nullable String stack) {
-        return "/skep/logs/" + ApiRequest.encode(String.join(",", selected)) + "?follow=" + follow + "&ignorecase="
-                + ignoreCase
-                + parameter("tail", tail.equals("-1") ? "all" : tail) + parameter("project", stack)
-                + parameter("since", since) + parameter("until", until)
-                + texts.stream().map(text -> parameter("grep", text)).collect(Collectors.joining());
+    private ApiRequest request(List<String> selected, @Nullable String stack) {
+        return ApiRequest.of(LogRoutes.SEARCH
+                .at(String.join(",", selected))
+                .withQuery(new LogSearchQuery(
+                        follow,
+                        ignoreCase,
+                        tail.equals("-1") ? "all" : tail,
+                        Objects.toString(stack, ""),
+                        Objects.toString(since, ""),
+                        Objects.toString(until, ""),
+                        texts)));
     }
 
-    private static String parameter(String name, @Nullable Object value) {
-        return value == null ? "" : "&" + name + "=" + ApiRequest.encode(value.toString());
-    }
-
-    private void print(ApiClient api, String path, @Nullable String stack) throws IOException {
+    private void print(ApiClient api, ApiRequest request, @Nullable String stack) throws IOException {
         boolean color =
                 !noColor && raw.environment().getOrDefault("NO_COLOR", "").isEmpty() && CommandContext.hasTerminal();
         LogPrinter printer = new LogPrinter(raw.out(), stack, !noPrefix, timestamps, color);
         boolean complete = false;
         try (EngineConnection connection = api.takeConnection()) {
-            BufferedReader body = new BufferedReader(new InputStreamReader(
-                    api.stream(connection, ApiRequest.get(path)).bodyStream(), StandardCharsets.UTF_8));
+            BufferedReader body = new BufferedReader(
+                    new InputStreamReader(api.stream(connection, request).bodyStream(), StandardCharsets.UTF_8));
             for (String line = readLine(body); line != null; line = readLine(body)) {
-                JsonView entry = JsonView.read(line.getBytes(StandardCharsets.UTF_8));
-                if (entry.has("Warning")) {
+                LogSearchEntry entry =
+                        LogRoutes.SEARCH.response().read(JsonView.read(line.getBytes(StandardCharsets.UTF_8)));
+                if (!entry.warning().isEmpty()) {
                     printer.endLine();
-                    raw.err().println("Warning: " + ControlCharacters.escape(entry.text("Warning")));
-                } else if (!entry.has("Text")) {
-                    printer.align(entry.strings("Sources"));
-                    complete |= entry.flag("CaughtUp");
+                    raw.err().println("Warning: " + ControlCharacters.escape(entry.warning()));
+                } else if (entry.text() == null) {
+                    printer.align(Objects.requireNonNullElse(entry.sources(), List.of()));
+                    complete |= entry.caughtUp();
                 } else if (format.isJson()) {
                     raw.out().println(ControlCharacters.escape(line));
                 } else {

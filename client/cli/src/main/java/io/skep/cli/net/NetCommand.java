@@ -1,10 +1,15 @@
 package io.skep.cli.net;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.status.NetworkCheckReport;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
+import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -78,9 +83,13 @@ public final class NetCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            JsonView response = daemon.api().get("/skep/network/check?scope=all&wait=" + waitSeconds);
+            JsonView json = daemon.api()
+                    .json(StatusRoutes.NETWORK_CHECK
+                            .at()
+                            .withQuery(new NetworkCheckReport.Query("all", Integer.toString(waitSeconds))));
+            NetworkCheckReport response = StatusRoutes.NETWORK_CHECK.response().read(json);
             if (format.isJson()) {
-                terminal.printJson(response);
+                terminal.printJson(json);
                 return isHealthy(response) ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
             }
             return print(response, terminal.out());
@@ -106,29 +115,28 @@ public final class NetCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            daemon.api().post("/skep/network/rotate-keys", Map.of());
+            daemon.api().call(StatusRoutes.ROTATE_NETWORK_KEYS.at());
             daemon.awaitApplied("keys");
             return CommandLine.ExitCode.OK;
         }
     }
 
     /** Prints the problems and returns the exit code. */
-    static int print(JsonView response, PrintWriter out) {
-        List<JsonView> differences = response.list("Differences");
-        List<JsonView> paths = response.list("Paths");
+    static int print(NetworkCheckReport response, PrintWriter out) {
+
         if (isHealthy(response)) {
             out.println("No network problems found on this node.");
             return CommandLine.ExitCode.OK;
         }
-        for (JsonView each : differences) {
-            out.println(JsonFields.text(each, "Where") + ": " + JsonFields.message(each, "What"));
-            out.println("  > " + JsonFields.text(each, "WayOut"));
+        for (NetworkCheckReport.Difference each : response.differences()) {
+            out.println(printable(each.where()) + ": " + printable(UserErrorText.clean(each.what())));
+            out.println("  > " + printable(each.fix()));
         }
         // One firewall usually blocks the paths to all nodes.
         Map<List<String>, List<String>> byFix = new LinkedHashMap<>();
-        for (JsonView path : paths) {
-            byFix.computeIfAbsent(JsonFields.texts(path, "Fix"), _ -> new ArrayList<>())
-                    .add(JsonFields.message(path, "Message"));
+        for (NetworkCheckReport.BlockedPath path : response.blockedPaths()) {
+            byFix.computeIfAbsent(path.fix().stream().map(JsonFields::printable).toList(), _ -> new ArrayList<>())
+                    .add(printable(UserErrorText.clean(path.message())));
         }
         byFix.forEach((fix, messages) -> {
             messages.forEach(message -> out.println("data path: " + message));
@@ -137,7 +145,7 @@ public final class NetCommand implements Runnable {
         return CommandLine.ExitCode.SOFTWARE;
     }
 
-    private static boolean isHealthy(JsonView response) {
-        return response.list("Differences").isEmpty() && response.list("Paths").isEmpty();
+    private static boolean isHealthy(NetworkCheckReport response) {
+        return response.differences().isEmpty() && response.blockedPaths().isEmpty();
     }
 }

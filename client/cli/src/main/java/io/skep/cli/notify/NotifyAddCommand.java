@@ -1,17 +1,17 @@
 package io.skep.cli.notify;
 
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.notification.ChannelRequest;
+import io.skep.apitypes.notification.NotificationRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.SecretInput;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -96,21 +96,19 @@ final class NotifyAddCommand implements Callable<Integer> {
         if (url.isEmpty() == (urlFile == null)) {
             throw new ParameterException(spec.commandLine(), "expected NAME, TYPE and either URL or --url-file");
         }
-        Map<String, Object> channel = new LinkedHashMap<>();
-        channel.put("Type", type);
-        channel.put("URL", urlFile == null ? url : firstLine(urlFile));
-        channel.put("Token", firstLine(tokenFile));
-        channel.put("Username", username);
-        channel.put("Password", firstLine(passwordFile));
-        channel.put("From", from);
-        channel.put("To", to);
-        channel.put("CACert", caCertificate == null ? "" : SecretInput.read(caCertificate));
-        if (delay != null) {
-            channel.put("DelaySeconds", delay.toSeconds());
-        }
-        String change = daemon.api()
-                .send(ApiRequest.of("PUT", NotifyCommand.path(name)).withJson(channel))
-                .text("Change");
+        ChannelRequest channel = new ChannelRequest(
+                type,
+                urlFile == null ? url : firstLine(urlFile),
+                firstLine(tokenFile),
+                username,
+                firstLine(passwordFile),
+                from,
+                to,
+                caCertificate == null ? "" : SecretInput.read(caCertificate),
+                delay == null ? null : delay.toSeconds());
+        String change = JsonEnums.name(daemon.api()
+                .call(NotificationRoutes.PUT.at(name).withBody(channel))
+                .change());
         terminal.out().println("Channel " + name + " " + change + ". Check it with \"skep notify test " + name + "\".");
         return CommandLine.ExitCode.OK;
     }

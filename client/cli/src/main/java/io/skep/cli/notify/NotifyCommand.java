@@ -1,7 +1,6 @@
 package io.skep.cli.notify;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.http.ApiRequest;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -15,7 +14,6 @@ import picocli.CommandLine.Spec;
         footer = "skep notify add phone ntfy https://ntfy.example.org/cluster",
         mixinStandardHelpOptions = true)
 public final class NotifyCommand implements Runnable {
-    static final String PATH = "/skep/notifications";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -28,10 +26,6 @@ public final class NotifyCommand implements Runnable {
                 .addSubcommand(new NotifyListCommand(terminal))
                 .addSubcommand(new NotifyRemoveCommand(terminal))
                 .addSubcommand(new NotifyTestCommand(terminal));
-    }
-
-    static String path(String name) {
-        return PATH + "/" + ApiRequest.encode(name);
     }
 
     @Override

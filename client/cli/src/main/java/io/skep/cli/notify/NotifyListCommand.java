@@ -1,11 +1,12 @@
 package io.skep.cli.notify;
 
+import io.skep.apitypes.notification.ChannelSummary;
+import io.skep.apitypes.notification.NotificationRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.HumanDuration;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,21 +38,21 @@ final class NotifyListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        List<JsonView> channels = daemon.api().list(NotifyCommand.PATH);
+
         if (format.isJson()) {
-            terminal.printJson(channels.stream().map(JsonView::fields).toList());
+            terminal.printJson(daemon.api().json(NotificationRoutes.LIST.at()));
             return CommandLine.ExitCode.OK;
         }
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("NAME", "TYPE", "SERVER", "LAST MESSAGE", "PENDING", "ERROR"));
-        for (JsonView channel : channels) {
+        for (ChannelSummary channel : daemon.api().call(NotificationRoutes.LIST.at())) {
             rows.add(List.of(
-                    channel.text("Name"),
-                    channel.text("Type"),
-                    channel.text("Target"),
-                    age(channel.text("LastSent")),
-                    Long.toString(channel.number("Pending")),
-                    channel.text("Error")));
+                    channel.name(),
+                    channel.type(),
+                    channel.target(),
+                    age(channel.lastSent()),
+                    Long.toString(channel.pending()),
+                    channel.error()));
         }
         TextTable.lines(rows).forEach(terminal.out()::println);
         return CommandLine.ExitCode.OK;

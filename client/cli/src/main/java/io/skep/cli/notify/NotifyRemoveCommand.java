@@ -1,9 +1,9 @@
 package io.skep.cli.notify;
 
+import io.skep.apitypes.notification.NotificationRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ final class NotifyRemoveCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         ApiClient api = daemon.api();
         for (String name : names) {
-            api.download(ApiRequest.of("DELETE", NotifyCommand.path(name)));
+            api.call(NotificationRoutes.REMOVE.at(name));
             terminal.out().println(name);
         }
         return CommandLine.ExitCode.OK;

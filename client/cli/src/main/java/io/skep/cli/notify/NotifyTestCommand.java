@@ -1,9 +1,10 @@
 package io.skep.cli.notify;
 
+import io.skep.apitypes.notification.ChannelSummary;
+import io.skep.apitypes.notification.NotificationRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,8 +38,8 @@ final class NotifyTestCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         ApiClient api = daemon.api();
         List<String> tested = names.isEmpty()
-                ? api.list(NotifyCommand.PATH).stream()
-                        .map(channel -> channel.text("Name"))
+                ? api.call(NotificationRoutes.LIST.at()).stream()
+                        .map(ChannelSummary::name)
                         .toList()
                 : names;
         if (tested.isEmpty()) {
@@ -47,7 +48,7 @@ final class NotifyTestCommand implements Callable<Integer> {
         int status = CommandLine.ExitCode.OK;
         for (String name : tested) {
             try {
-                api.download(ApiRequest.of("POST", NotifyCommand.path(name) + "/test"));
+                api.call(NotificationRoutes.TEST.at(name));
                 terminal.out().println(name + ": sent");
             } catch (ApiStatusException e) {
                 terminal.err().println(name + ": " + e.getMessage());

@@ -1,9 +1,10 @@
 package io.skep.cli.status;
 
-import static io.skep.cli.engine.JsonFields.message;
-import static io.skep.cli.engine.JsonFields.text;
-import static io.skep.cli.engine.JsonFields.texts;
+import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.apitypes.finding.StatusEntry;
+import io.skep.apitypes.status.StatusReport;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
@@ -12,7 +13,6 @@ import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -31,8 +31,6 @@ import picocli.CommandLine.Option;
 public final class StatusCommand implements Callable<Integer> {
     /** Further findings get one line each. */
     private static final int DETAILED_MAX = 5;
-
-    private static final String PATH = "/skep/status";
 
     private final CommandContext terminal;
 
@@ -53,41 +51,42 @@ public final class StatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView status = daemon.api().get(PATH);
+        JsonView response = daemon.api().json(StatusRoutes.STATUS.at());
+        StatusReport status = StatusRoutes.STATUS.response().read(response);
         if (format.isJson()) {
-            terminal.printJson(status);
+            terminal.printJson(response);
         } else {
             print(status, all, terminal.out());
         }
-        return status.flag("Healthy") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+        return status.healthy() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
-    static void print(JsonView status, boolean all, PrintWriter out) {
+    static void print(StatusReport status, boolean all, PrintWriter out) {
         printSummary(status, out);
-        List<JsonView> findings = status.list("Findings");
-        List<JsonView> notices = status.list("Notices");
+        List<StatusEntry> findings = status.findings();
+        List<StatusEntry> notices = status.notices();
         if (findings.isEmpty() && notices.isEmpty()) {
             out.println();
             out.println("Nothing needs attention.");
         }
         int detailed = all ? findings.size() : DETAILED_MAX;
         for (int i = 0; i < findings.size(); i++) {
-            JsonView finding = findings.get(i);
+            StatusEntry finding = findings.get(i);
             if (i <= detailed) {
                 out.println();
             }
-            String object = (text(finding, "ObjectType") + " " + text(finding, "Name")).strip();
+            String object = (printable(finding.objectType()) + " " + printable(finding.name())).strip();
             out.printf(
                     "%-9s %s%s%n",
-                    text(finding, "Severity").toUpperCase(Locale.ROOT),
+                    finding.severity(),
                     object.isEmpty() ? "" : object + ": ",
-                    message(finding, "Message"));
+                    printable(UserErrorText.clean(finding.message())));
             if (i < detailed) {
-                texts(finding, "Details").forEach(line -> out.println("  " + UserErrorText.clean(line)));
-                WhyCommand.printHints(finding, out);
+                finding.details().forEach(line -> out.println("  " + UserErrorText.clean(printable(line))));
+                WhyCommand.printHints(finding.hints(), out);
             }
         }
-        long more = status.number("More");
+        long more = status.more();
         if (more > 0) {
             out.println("and " + more + " more");
         }
@@ -98,18 +97,21 @@ public final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    private static void printNotices(List<JsonView> notices, boolean all, PrintWriter out) {
+    private static void printNotices(List<StatusEntry> notices, boolean all, PrintWriter out) {
         int shown = all ? notices.size() : Math.min(notices.size(), DETAILED_MAX);
         for (int i = 0; i < shown; i++) {
-            JsonView notice = notices.get(i);
+            StatusEntry notice = notices.get(i);
             if (all || i == 0) {
                 out.println();
             }
             out.printf(
                     "%-9s %s %s: %s%n",
-                    "NOTICE", text(notice, "ObjectType"), text(notice, "Name"), message(notice, "Message"));
+                    "NOTICE",
+                    printable(notice.objectType()),
+                    printable(notice.name()),
+                    printable(UserErrorText.clean(notice.message())));
             if (all) {
-                WhyCommand.printHints(notice, out);
+                WhyCommand.printHints(notice.hints(), out);
             }
         }
         if (notices.size() > shown) {
@@ -117,26 +119,26 @@ public final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    private static void printSummary(JsonView status, PrintWriter out) {
-        JsonView quorum = status.at("Quorum");
-        JsonView nodes = status.at("Nodes");
-        JsonView services = status.at("Services");
-        if (!quorum.has()) {
-            out.println(text(status, "Node") + " is not a running manager, so only this node was checked.");
+    private static void printSummary(StatusReport status, PrintWriter out) {
+        StatusReport.Quorum quorum = status.quorum();
+        StatusReport.NodeCounts nodes = status.nodes();
+        StatusReport.ServiceCounts services = status.services();
+        if (quorum == null) {
+            out.println(printable(status.node()) + " is not a running manager, so only this node was checked.");
             return;
         }
-        out.println("Quorum     " + (quorum.flag("Available") ? "ok" : "lost")
-                + (quorum.has("Managers")
-                        ? ", " + text(quorum, "Reachable") + "/" + text(quorum, "Managers") + " managers reachable"
+        out.println("Quorum     " + (quorum.available() ? "ok" : "lost")
+                + (quorum.managers() != null
+                        ? ", " + quorum.reachable() + "/" + quorum.managers() + " managers reachable"
                         : "")
-                + (text(quorum, "Leader").isEmpty() ? "" : ", leader " + text(quorum, "Leader")));
-        if (status.flag("CatchingUp")) {
+                + (quorum.leader().isEmpty() ? "" : ", leader " + printable(quorum.leader())));
+        if (nodes == null || services == null) {
             out.println("State      catching up");
             return;
         }
-        out.println("Nodes      " + text(nodes, "Ready") + "/" + text(nodes, "Total") + " ready");
-        long stopped = services.number("Stopped");
-        out.println("Services   " + (services.number("Healthy") - stopped) + "/" + (services.number("Total") - stopped)
-                + " healthy" + (stopped == 0 ? "" : ", " + stopped + " stopped"));
+        out.println("Nodes      " + nodes.ready() + "/" + nodes.total() + " ready");
+        long stopped = services.stopped();
+        out.println("Services   " + (services.healthy() - stopped) + "/" + (services.total() - stopped) + " healthy"
+                + (stopped == 0 ? "" : ", " + stopped + " stopped"));
     }
 }

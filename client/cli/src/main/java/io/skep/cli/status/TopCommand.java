@@ -1,12 +1,13 @@
 package io.skep.cli.status;
 
+import io.skep.apitypes.usage.UsageReport;
+import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.LocalTerminal;
 import io.skep.cli.command.OutputFormat;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -30,7 +31,7 @@ import picocli.CommandLine.TypeConversionException;
         footer = "skep top --sort memory",
         mixinStandardHelpOptions = true)
 public final class TopCommand implements Callable<Integer> {
-    private static final String PATH = "/skep/usage";
+
     private static final String HOME = "\033[H";
     private static final String CLEAR_BELOW = "\033[J";
 
@@ -94,20 +95,21 @@ public final class TopCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = raw.escaping().out();
         if (format == OutputFormat.JSON) {
-            raw.escaping().printJson(daemon.api().get(PATH + "?tasks=1"));
+            raw.escaping()
+                    .printJson(daemon.api().json(UsageRoutes.CURRENT.at().withQuery(new UsageReport.Query(true))));
         } else if (noStream || !CommandContext.hasTerminal()) {
-            new UsageTables(daemon.api().get(PATH), order)
+            new UsageTables(daemon.api().call(UsageRoutes.CURRENT.at()), order)
                     .lines(Integer.MAX_VALUE)
                     .forEach(out::println);
         } else {
-            refresh(daemon.api().get(PATH));
+            refresh(daemon.api().call(UsageRoutes.CURRENT.at()));
         }
         return CommandLine.ExitCode.OK;
     }
 
     /** Redraws until interrupted. Failed requests are retried, because the manager may be restarting. */
-    private void refresh(JsonView first) throws InterruptedException {
-        JsonView usage = first;
+    private void refresh(UsageReport first) throws InterruptedException {
+        UsageReport usage = first;
         String failure = "";
         while (true) {
             LocalTerminal.Size size = LocalTerminal.size().orElse(new LocalTerminal.Size(24, 120));
@@ -121,7 +123,7 @@ public final class TopCommand implements Callable<Integer> {
             raw.out().flush();
             Thread.sleep(interval);
             try {
-                usage = daemon.api().get(PATH);
+                usage = daemon.api().call(UsageRoutes.CURRENT.at());
                 failure = "";
             } catch (IOException e) {
                 failure = JsonFields.printable(e.getMessage());

@@ -1,14 +1,16 @@
 package io.skep.cli.status;
 
-import static io.skep.cli.engine.JsonFields.text;
+import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.apitypes.usage.UsageReport;
+import io.skep.apitypes.usage.UsageReport.Host;
 import io.skep.cli.command.TextTable;
 import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /** Lays out a response of {@code /skep/usage} as the two tables of {@code skep top}. */
@@ -16,8 +18,8 @@ final class UsageTables {
     private static final String NONE = "-";
     private static final int ROWS_MIN = 2;
 
-    private final List<JsonView> nodes;
-    private final List<JsonView> services;
+    private final List<UsageReport.Node> nodes;
+    private final List<UsageReport.Service> services;
 
     enum Order {
         CPU,
@@ -25,22 +27,22 @@ final class UsageTables {
         NAME
     }
 
-    UsageTables(JsonView usage, Order order) {
-        nodes = sorted(usage.list("Nodes"), node -> switch (order) {
-            case CPU -> share(node, "CPU", "CPUs");
-            case MEMORY -> share(node, "MemoryUsedBytes", "MemoryBytes");
+    UsageTables(UsageReport usage, Order order) {
+        nodes = sorted(usage.nodes(), UsageReport.Node::name, node -> switch (order) {
+            case CPU -> share(node, Host::cpu, Host::cpus);
+            case MEMORY -> share(node, Host::memoryUsedBytes, Host::memoryBytes);
             case NAME -> 0;
         });
-        services = sorted(usage.list("Services"), service -> switch (order) {
-            case CPU -> service.decimal("CPU");
-            case MEMORY -> service.decimal("MemoryBytes");
+        services = sorted(usage.services(), UsageReport.Service::name, service -> switch (order) {
+            case CPU -> service.cpu();
+            case MEMORY -> (double) service.memoryBytes();
             case NAME -> 0;
         });
     }
 
-    private static List<JsonView> sorted(List<JsonView> rows, ToDoubleFunction<JsonView> load) {
+    private static <T> List<T> sorted(List<T> rows, Function<T, String> name, ToDoubleFunction<T> load) {
         return rows.stream()
-                .sorted(Comparator.comparingDouble(load).reversed().thenComparing(row -> text(row, "Name")))
+                .sorted(Comparator.comparingDouble(load).reversed().thenComparing(name))
                 .toList();
     }
 
@@ -72,48 +74,46 @@ final class UsageTables {
         return lines;
     }
 
-    private static List<String> nodeRow(JsonView node) {
-        JsonView host = node.at("Host");
-        if (!host.has()) {
-            return List.of(text(node, "Name"), NONE, NONE, NONE, NONE, NONE, NONE, text(node, "Error"));
+    private static List<String> nodeRow(UsageReport.Node node) {
+        Host host = node.host();
+        if (host == null) {
+            return List.of(printable(node.name()), NONE, NONE, NONE, NONE, NONE, NONE, printable(node.error()));
         }
         return List.of(
-                text(node, "Name"),
-                percent(share(node, "CPU", "CPUs")),
-                cores(host) + " / " + text(host, "CPUs"),
-                percent(share(node, "MemoryUsedBytes", "MemoryBytes")),
-                bytes(host, "MemoryUsedBytes") + " / " + bytes(host, "MemoryBytes"),
-                percent(share(node, "DiskUsedBytes", "DiskBytes")),
-                host.has("Temperature") ? Math.round(host.decimal("Temperature")) + "°C" : NONE,
+                printable(node.name()),
+                percent(share(node, Host::cpu, Host::cpus)),
+                cores(host.cpu()) + " / " + host.cpus(),
+                percent(share(node, Host::memoryUsedBytes, Host::memoryBytes)),
+                ByteSizes.format(host.memoryUsedBytes()) + " / " + ByteSizes.format(host.memoryBytes()),
+                percent(share(node, Host::diskUsedBytes, Host::diskBytes)),
+                host.temperature() != null ? Math.round(host.temperature()) + "°C" : NONE,
                 "");
     }
 
-    private static List<String> serviceRow(JsonView service) {
-        long measured = service.number("Tasks");
-        long running = Math.max(measured, service.number("Running"));
+    private static List<String> serviceRow(UsageReport.Service service) {
+        long measured = service.tasks();
+        long running = Math.max(measured, service.running());
         return List.of(
-                text(service, "Name"),
+                printable(service.name()),
                 Long.toString(running),
-                measured == 0 ? NONE : cores(service),
-                measured == 0 ? NONE : bytes(service, "MemoryBytes"),
+                measured == 0 ? NONE : cores(service.cpu()),
+                measured == 0 ? NONE : ByteSizes.format(service.memoryBytes()),
                 measured < running ? (running - measured) + " not measured" : "");
     }
 
     /** Returns the ratio of two host metrics, or -1 so that unmeasured nodes sort last. */
-    private static double share(JsonView node, String part, String whole) {
-        JsonView host = node.at("Host");
-        return host.decimal(whole) > 0 ? host.decimal(part) / host.decimal(whole) : -1;
+    private static double share(UsageReport.Node node, ToDoubleFunction<Host> part, ToDoubleFunction<Host> whole) {
+        Host host = node.host();
+        return host != null && whole.applyAsDouble(host) > 0
+                ? part.applyAsDouble(host) / whole.applyAsDouble(host)
+                : -1;
     }
 
     private static String percent(double share) {
         return share < 0 ? NONE : Math.round(share * 100) + "%";
     }
 
-    private static String cores(JsonView object) {
-        return String.format(Locale.ROOT, "%.2f", object.decimal("CPU"));
-    }
-
-    private static String bytes(JsonView object, String key) {
-        return ByteSizes.format(object.number(key));
+    private static String cores(double cpu) {
+        return String.format(Locale.ROOT, "%.2f", cpu);
     }
 }

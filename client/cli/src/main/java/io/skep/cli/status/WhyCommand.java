@@ -1,20 +1,25 @@
 package io.skep.cli.status;
 
-import static io.skep.cli.engine.JsonFields.message;
 import static io.skep.cli.engine.JsonFields.printable;
-import static io.skep.cli.engine.JsonFields.text;
-import static io.skep.cli.engine.JsonFields.texts;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.RejectionGroup;
+import io.skep.apitypes.log.LogRoutes;
+import io.skep.apitypes.status.Explanation;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,49 +60,69 @@ public final class WhyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView response = daemon.api()
-                .get("/skep/why/" + ApiRequest.encode(name)
-                        + (type.isEmpty() ? "" : "?type=" + ApiRequest.encode(type)));
-        response = FailureLogs.addTo(response, daemon.api());
+        JsonView response = daemon.api().json(StatusRoutes.WHY.at(name).withQuery(new Explanation.Query(type)));
+        Explanation explanation = StatusRoutes.WHY.response().read(response);
+        JsonView failures = FailureLogs.fetch(explanation, daemon.api());
         if (format.isJson()) {
-            terminal.printJson(response);
-            return CommandLine.ExitCode.OK;
+            Map<String, @Nullable Object> fields = new LinkedHashMap<>(response.fields());
+            fields.putAll(failures.fields());
+            terminal.printJson(new JsonView(fields));
+        } else {
+            print(explanation, terminal.out());
+            FailureLogs.print(LogRoutes.FAILURES.response().read(failures), terminal.out());
         }
+        return CommandLine.ExitCode.OK;
+    }
 
-        print(response, terminal.out());
-        FailureLogs.print(response, terminal.out());
-        return 0;
+    public static void print(Explanation response, PrintWriter out) {
+        out.println(printable(response.name()) + ": " + printable(UserErrorText.clean(response.summary())));
+        for (Explanation.Entry finding : response.findings()) {
+            out.println();
+            out.println(
+                    names(finding.subjects(), finding.more()) + ": " + printable(UserErrorText.clean(finding.text())));
+            List<RejectionGroup> nodes = finding.rejections();
+            int width = nodes.stream()
+                    .mapToInt(node -> names(node.names(), node.more()).length())
+                    .max()
+                    .orElse(0);
+            for (RejectionGroup node : nodes) {
+                String who = names(node.names(), node.more());
+                out.println("  " + who + " ".repeat(width - who.length()) + "  "
+                        + UserErrorText.clean(String.join(
+                                "; ",
+                                node.reasons().stream()
+                                        .map(JsonFields::printable)
+                                        .toList())));
+            }
+            printHints(finding.hints(), out);
+        }
     }
 
     public static void print(JsonView response, PrintWriter out) {
-        out.println(text(response, "Name") + ": " + message(response, "Summary"));
-        for (JsonView finding : response.list("Findings")) {
-            out.println();
-            out.println(names(finding, "Subjects") + ": " + message(finding, "Text"));
-            List<JsonView> nodes = finding.list("Nodes");
-            int width = nodes.stream()
-                    .mapToInt(node -> names(node, "Names").length())
-                    .max()
-                    .orElse(0);
-            for (JsonView node : nodes) {
-                String who = names(node, "Names");
-                out.println("  " + who + " ".repeat(width - who.length()) + "  "
-                        + UserErrorText.clean(String.join("; ", texts(node, "Reasons"))));
-            }
-            printHints(finding, out);
+        try {
+            print(StatusRoutes.WHY.response().read(response), out);
+        } catch (IOException e) {
+            throw new java.io.UncheckedIOException(e);
         }
     }
 
-    public static void printHints(JsonView finding, PrintWriter out) {
-        for (JsonView hint : finding.list("Hints")) {
-            out.println("  > " + message(hint, "Text"));
-            hint.text("Command").lines().forEach(command -> out.println("      " + printable(command)));
+    public static void printHints(JsonView object, PrintWriter out) {
+        printHints(
+                object.list("Hints").stream()
+                        .map(hint -> new Hint(hint.text("Text"), hint.text("Command")))
+                        .toList(),
+                out);
+    }
+
+    public static void printHints(List<Hint> hints, PrintWriter out) {
+        for (Hint hint : hints) {
+            out.println("  > " + printable(UserErrorText.clean(hint.text())));
+            hint.command().lines().forEach(command -> out.println("      " + printable(command)));
         }
     }
 
-    private static String names(JsonView object, String key) {
-        String names = String.join(", ", texts(object, key));
-        long more = object.number("More");
+    private static String names(List<String> first, int more) {
+        String names = printable(String.join(", ", first));
         if (more == 0) {
             return names;
         }

@@ -2,9 +2,10 @@ package io.skep.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.cli.Main;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.doctor.DoctorFinding.Level;
 import io.skep.config.DaemonArguments;
 import io.skep.config.HostEnvironment;
 import io.skep.config.LoadedConfiguration;
@@ -45,15 +46,15 @@ class DoctorTest {
                 kernel/net/netfilter/nft_reject_inet.ko.xz:
                 """);
         assertThat(doctor().kernel()).singleElement().satisfies(finding -> {
-            assertThat(finding.level()).isEqualTo(Level.FAIL);
+            assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
             assertThat(finding.message()).isEqualTo("6.12.0-rpi is missing vxlan, nft_numgen");
         });
         write(
                 "lib/modules/6.12.0-rpi/modules.builtin",
                 "kernel/drivers/net/vxlan/vxlan.ko\nkernel/net/netfilter/nft_numgen.ko\n");
-        assertThat(doctor().kernel()).extracting(DoctorFinding::level).containsExactly(Level.OK, Level.WARN);
+        assertThat(doctor().kernel()).extracting(Finding::severity).containsExactly(Severity.NOTICE, Severity.WARNING);
         write("boot/config-6.12.0-rpi", "CONFIG_INET_ESP=y\n");
-        assertThat(doctor().kernel()).extracting(DoctorFinding::level).containsExactly(Level.OK, Level.OK);
+        assertThat(doctor().kernel()).extracting(Finding::severity).containsExactly(Severity.NOTICE, Severity.NOTICE);
     }
 
     @Test
@@ -64,10 +65,18 @@ class DoctorTest {
         GuestFindings guest = new GuestFindings(root);
         assertThat(guest.container()).isEmpty();
         write("run/systemd/container", "lxc\n");
-        assertThat(guest.container()).map(DoctorFinding::level).contains(Level.OK);
-        assertThat(doctor().kernel()).singleElement().asString().contains("WARN", "host has not loaded bridge, veth");
+        assertThat(guest.container()).map(Finding::severity).contains(Severity.NOTICE);
+        assertThat(doctor().kernel())
+                .singleElement()
+                .extracting(DoctorFindings::line)
+                .asString()
+                .contains("WARN", "host has not loaded bridge, veth");
         write("proc/self/uid_map", "         0     100000      65536\n");
-        assertThat(guest.container()).get().asString().contains("WARN", "unprivileged");
+        assertThat(guest.container())
+                .get()
+                .extracting(DoctorFindings::line)
+                .asString()
+                .contains("WARN", "unprivileged");
     }
 
     @Test
@@ -78,7 +87,7 @@ class DoctorTest {
             assertThat(guest.processor()).isEmpty();
         }
         write("proc/cpuinfo", "processor\t: 0\nflags\t\t: fpu hypervisor lahf_lm\n");
-        assertThat(guest.processor()).map(DoctorFinding::level).contains(Level.WARN);
+        assertThat(guest.processor()).map(Finding::severity).contains(Severity.WARNING);
     }
 
     @Test
@@ -86,7 +95,7 @@ class DoctorTest {
         GuestFindings guest = new GuestFindings(root);
         write("sys/module/zfs/version", "2.1.11-1+deb12u1\n");
         assertThat(guest.zfs("ext4")).isEmpty();
-        assertThat(guest.zfs("zfs")).map(DoctorFinding::level).contains(Level.FAIL);
+        assertThat(guest.zfs("zfs")).map(Finding::severity).contains(Severity.CRITICAL);
         for (String version : List.of("2.2.6-pve1", "2.10.0-1")) {
             write("sys/module/zfs/version", version + "\n");
             assertThat(guest.zfs("zfs")).isEmpty();
@@ -98,11 +107,12 @@ class DoctorTest {
         write("proc/sys/kernel/osrelease", "5.4.0-216-generic\n");
         assertThat(doctor().kernel())
                 .singleElement()
+                .extracting(DoctorFindings::line)
                 .asString()
                 .startsWith("FAIL")
                 .contains("5.4.0-216-generic lacks openat2", "Linux 5.6 or newer");
         write("proc/sys/kernel/osrelease", "5.10.0-35-arm64\n");
-        assertThat(doctor().kernel()).extracting(DoctorFinding::level).doesNotContain(Level.FAIL);
+        assertThat(doctor().kernel()).extracting(Finding::severity).doesNotContain(Severity.CRITICAL);
     }
 
     @Test
@@ -110,7 +120,11 @@ class DoctorTest {
         Path tasks = Files.createDirectories(root.resolve("run/containerd/io.containerd.runtime.v2.task/default"));
         assertThat(doctor().idleContainerd()).isEmpty();
         write("run/containerd/containerd.sock", "");
-        assertThat(doctor().idleContainerd()).singleElement().asString().endsWith("systemctl disable --now containerd");
+        assertThat(doctor().idleContainerd())
+                .singleElement()
+                .extracting(DoctorFindings::line)
+                .asString()
+                .endsWith("systemctl disable --now containerd");
         assertThat(doctor("dockerd").idleContainerd()).isEmpty();
         Files.createDirectory(tasks.resolve("web"));
         assertThat(doctor().idleContainerd()).isEmpty();
@@ -121,7 +135,7 @@ class DoctorTest {
         assertThat(doctor().lowMemory(1850L << 20)).isEmpty();
         assertThat(doctor().lowMemory(906L << 20)).singleElement().satisfies(finding -> {
             assertThat(finding.message()).contains("256 MiB on a worker", "512 MiB on a manager", "906 MiB");
-            assertThat(finding.fix()).contains("\"engine\": \"none\"");
+            assertThat(DoctorFindings.fix(finding)).contains("\"engine\": \"none\"");
         });
     }
 
@@ -131,7 +145,7 @@ class DoctorTest {
         Files.createDirectories(root.resolve("lib/modules/6.12.1"));
         assertThat(doctor().kernel())
                 .singleElement()
-                .extracting(DoctorFinding::fix)
+                .extracting(DoctorFindings::fix)
                 .isEqualTo("reboot the host");
     }
 
@@ -139,46 +153,46 @@ class DoctorTest {
     void disabledMemoryCgroupNamesCmdlineFile() throws IOException {
         write("sys/fs/cgroup/cgroup.controllers", "cpuset cpu io pids\n");
         write("boot/firmware/cmdline.txt", "console=tty1\n");
-        DoctorFinding finding = doctor().memory();
-        assertThat(finding.level()).isEqualTo(Level.WARN);
-        assertThat(finding.fix())
+        Finding finding = doctor().memory();
+        assertThat(finding.severity()).isEqualTo(Severity.WARNING);
+        assertThat(DoctorFindings.fix(finding))
                 .contains("cgroup_enable=memory")
                 .contains(root.resolve("boot/firmware/cmdline.txt").toString());
         write("sys/fs/cgroup/cgroup.controllers", "cpuset cpu io memory pids\n");
-        assertThat(doctor().memory().level()).isEqualTo(Level.OK);
+        assertThat(doctor().memory().severity()).isEqualTo(Severity.NOTICE);
     }
 
     @Test
     void reportsPortsUsedByOtherProcesses() throws IOException {
-        assertThat(doctor().ports()).extracting(DoctorFinding::level).containsExactly(Level.OK);
+        assertThat(doctor().ports()).extracting(Finding::severity).containsExactly(Severity.NOTICE);
         write("proc/net/tcp6", SOCKETS + socket("0949", "0A", 77) + socket("1F0A", "01", 78));
-        assertThat(doctor().ports()).extracting(DoctorFinding::message).containsExactly("tcp/2377 is in use");
+        assertThat(doctor().ports()).extracting(Finding::message).containsExactly("tcp/2377 is in use");
         write("proc/812/comm", "dockerd\n");
         Files.createDirectories(root.resolve("proc/812/fd"));
         Files.createSymbolicLink(root.resolve("proc/812/fd/9"), Path.of("socket:[77]"));
         assertThat(doctor().ports())
-                .extracting(DoctorFinding::message)
+                .extracting(Finding::message)
                 .containsExactly("tcp/2377 is in use by dockerd (pid 812)");
         write("proc/812/cmdline", "java\0-cp\0x.jar\0io.skep.daemon.Main\0");
-        assertThat(doctor().ports()).extracting(DoctorFinding::level).containsExactly(Level.OK);
+        assertThat(doctor().ports()).extracting(Finding::severity).containsExactly(Severity.NOTICE);
     }
 
     @Test
     void smallMtuSuggestsNetworkOption() throws IOException {
-        assertThat(doctor().mtu().level()).isEqualTo(Level.OK);
+        assertThat(doctor().mtu().severity()).isEqualTo(Severity.NOTICE);
         write("proc/net/route", """
                 Iface Destination Gateway Flags RefCnt Use Metric Mask
                 eth0 0001A8C0 00000000 0001 0 0 0 00FFFFFF
                 wlan0 00000000 0101A8C0 0003 0 0 0 00000000
                 """);
         write("sys/class/net/wlan0/mtu", "1420\n");
-        assertThat(doctor().mtu().fix()).endsWith("com.docker.network.driver.mtu=1420");
+        assertThat(DoctorFindings.fix(doctor().mtu())).endsWith("com.docker.network.driver.mtu=1420");
     }
 
     @Test
     void missingBinaryNamesItsPackage() throws IOException {
-        assertThat(doctor("containerd", "runc").binaries(() -> DoctorFinding.ok("runtime", "tested")))
-                .extracting(DoctorFinding::toString)
+        assertThat(doctor("containerd", "runc").binaries(() -> DoctorFindings.ok("runtime", "tested")))
+                .extracting(DoctorFindings::line)
                 .containsExactly(
                         "OK    containerd    containerd",
                         "OK    runtime       tested",
@@ -212,22 +226,22 @@ class DoctorTest {
                         .configuration(),
                 _ -> true);
         Instant now = Instant.now();
-        assertThat(doctor.certificates(now)).extracting(DoctorFinding::level).containsExactly(Level.OK);
+        assertThat(doctor.certificates(now)).extracting(Finding::severity).containsExactly(Severity.NOTICE);
         assertThat(doctor.certificates(Instant.EPOCH))
-                .extracting(DoctorFinding::fix)
+                .extracting(DoctorFindings::fix)
                 .containsExactly("set the clock");
         assertThat(doctor.certificates(now.plus(Duration.ofDays(36500))))
-                .extracting(DoctorFinding::level)
-                .contains(Level.FAIL);
+                .extracting(Finding::severity)
+                .contains(Severity.CRITICAL);
         Files.delete(made.resolve("server-key.pem"));
-        assertThat(doctor.certificates(now)).extracting(DoctorFinding::level).containsExactly(Level.FAIL);
+        assertThat(doctor.certificates(now)).extracting(Finding::severity).containsExactly(Severity.CRITICAL);
     }
 
     @Test
     void aFullDiskFails() throws IOException {
-        assertThat(doctor().disk(1 << 20).level()).isEqualTo(Level.FAIL);
-        assertThat(doctor().disk(1 << 30).level()).isEqualTo(Level.WARN);
-        assertThat(doctor().disk(8L << 30).level()).isEqualTo(Level.OK);
+        assertThat(doctor().disk(1 << 20).severity()).isEqualTo(Severity.CRITICAL);
+        assertThat(doctor().disk(1 << 30).severity()).isEqualTo(Severity.WARNING);
+        assertThat(doctor().disk(8L << 30).severity()).isEqualTo(Severity.NOTICE);
     }
 
     private static String socket(String port, String state, int inode) {

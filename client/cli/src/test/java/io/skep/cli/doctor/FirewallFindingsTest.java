@@ -2,6 +2,8 @@ package io.skep.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.config.ListenHost;
 import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
@@ -35,7 +37,7 @@ final class FirewallFindingsTest {
         NetworkNamespace.delete(directory.resolve("host"));
     }
 
-    private List<DoctorFinding> findings() {
+    private List<Finding> findings() {
         try {
             return host.run(() -> FirewallFindings.ofRules(
                     List.of(new ListenHost.Tcp("0.0.0.0", 2376), new ListenHost.Tcp("127.0.0.1", 2375))));
@@ -46,7 +48,7 @@ final class FirewallFindingsTest {
 
     private List<String> blocked() {
         return findings().stream()
-                .filter(finding -> finding.level() != DoctorFinding.Level.OK)
+                .filter(finding -> finding.severity() != Severity.NOTICE)
                 .map(finding -> finding.message().replaceAll("this host blocks |, so .*", ""))
                 .toList();
     }
@@ -56,7 +58,7 @@ final class FirewallFindingsTest {
         return String.join(
                 "\n",
                 findings().stream()
-                        .flatMap(finding -> finding.fix().lines())
+                        .flatMap(finding -> DoctorFindings.fix(finding).lines())
                         .map(String::strip)
                         .filter(line -> line.startsWith(program + " "))
                         .toList());

@@ -2,7 +2,8 @@ package io.skep.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.cli.doctor.DoctorFinding.Level;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.provision.host.ReplicationFacts;
 import io.skep.provision.host.ReplicationFacts.Drawback;
 import java.util.List;
@@ -12,15 +13,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ReplicationFindingsTest {
     @ParameterizedTest
     @CsvSource({"false, OK", "true, WARN"})
-    void warnsOnlyOnAHostWithAReplica(boolean hasReplicas, Level level) {
-        List<DoctorFinding> findings =
+    void warnsOnlyOnAHostWithAReplica(boolean hasReplicas, Severity level) {
+        List<Finding> findings =
                 ReplicationFindings.of(new ReplicationFacts(List.of(Drawback.NO_MODULE, Drawback.WIFI), hasReplicas));
 
-        assertThat(findings).map(DoctorFinding::level).containsExactly(level, level);
-        assertThat(findings.getFirst()).asString().contains("DRBD 8.4, which the kernel lacks", "linux-modules-extra");
-        assertThat(findings.getLast()).asString().contains("Wi-Fi");
+        assertThat(findings).map(Finding::severity).containsExactly(level, level);
+        assertThat(findings.getFirst())
+                .extracting(DoctorFindings::line)
+                .asString()
+                .contains("DRBD 8.4, which the kernel lacks", "linux-modules-extra");
+        assertThat(findings.getLast())
+                .extracting(DoctorFindings::line)
+                .asString()
+                .contains("Wi-Fi");
         assertThat(ReplicationFindings.of(new ReplicationFacts(List.of(), hasReplicas)))
-                .map(DoctorFinding::level)
-                .containsExactly(Level.OK);
+                .map(Finding::severity)
+                .containsExactly(Severity.NOTICE);
     }
 }

@@ -2,6 +2,8 @@ package io.skep.cli.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.usage.UsageReport;
+import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.common.JsonView;
 import io.skep.http.JsonText;
 import java.io.IOException;
@@ -77,7 +79,9 @@ class UsageTablesTest {
                 .contains("and 41 more", "and 191 more");
     }
 
-    private static JsonView parsed(Map<String, Object> usage) throws IOException {
-        return JsonView.read(JsonText.compact(usage).getBytes(StandardCharsets.UTF_8));
+    private static UsageReport parsed(Map<String, Object> usage) throws IOException {
+        return UsageRoutes.CURRENT
+                .response()
+                .read(JsonView.read(JsonText.compact(usage).getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -2,9 +2,11 @@ package io.skep.cli.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.Main;
 import io.skep.cli.command.CommandContext;
 import io.skep.common.JsonView;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +33,9 @@ class WhyCommandTest {
                    {"Names": ["ash"], "More": 0, "Reasons": ["is down"]}],
                  "Hints": [{"Text": "let oak take tasks", "Command": "docker node update oak"}, {"Text": "start ash"}]}]}""";
 
-        WhyCommand.print(JsonView.read(answer.getBytes(StandardCharsets.UTF_8)), new PrintWriter(out, true));
+        WhyCommand.print(
+                StatusRoutes.WHY.response().read(JsonView.read(answer.getBytes(StandardCharsets.UTF_8))),
+                new PrintWriter(out, true));
 
         assertThat(out.toString()).isEqualTo("""
                         web: 1 of 12 tasks run
@@ -46,17 +50,19 @@ class WhyCommandTest {
     }
 
     @Test
-    void taskErrorsArePrintedWithoutRpcPrefixAndJavaClassNames() {
+    void taskErrorsArePrintedWithoutRpcPrefixAndJavaClassNames() throws IOException {
         String error = "failed: rpc error: code = Unknown desc = java.io.IOException: disk full";
 
         WhyCommand.print(
-                new JsonView(Map.of(
-                        "Name",
-                        "web",
-                        "Summary",
-                        error,
-                        "Findings",
-                        List.of(Map.of("Subjects", List.of("web.1"), "Text", error)))),
+                StatusRoutes.WHY
+                        .response()
+                        .read(new JsonView(Map.of(
+                                "Name",
+                                "web",
+                                "Summary",
+                                error,
+                                "Findings",
+                                List.of(Map.of("Subjects", List.of("web.1"), "Text", error))))),
                 new PrintWriter(out, true));
 
         assertThat(out.toString()).isEqualTo("web: failed: disk full\n\nweb.1: failed: disk full\n");

@@ -1,7 +1,7 @@
 package io.skep.provision.adopt;
 
+import io.skep.apitypes.finding.Finding;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.AdoptionFinding;
 import io.skep.common.adopt.AdoptionStage;
 import io.skep.provision.adopt.AdoptionHosts.Confirmation;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
@@ -89,7 +89,7 @@ public final class Adoption {
             }
         }
         hosts.requireManagers(managers);
-        Map<AdoptionHost, List<AdoptionFinding>> findings = new ConcurrentHashMap<>();
+        Map<AdoptionHost, List<Finding>> findings = new ConcurrentHashMap<>();
         hosts.forEach(hosts.all(), host -> {
             hosts.status(host, "checking");
             findings.put(host, host.check(packages, !dryRun));

@@ -1,8 +1,9 @@
 package io.skep.provision.adopt;
 
+import io.skep.apitypes.finding.AdoptionFindings;
+import io.skep.apitypes.finding.Finding;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.AdoptionFinding;
 import io.skep.common.adopt.AdoptionStage;
 import io.skep.http.ApiClient;
 import io.skep.provision.host.HostConnector;
@@ -102,7 +103,7 @@ final class AdoptionHost {
      *
      * @param keep whether the package stays on the host for {@link #install}
      */
-    List<AdoptionFinding> check(PackageSupply packages, boolean keep) throws IOException {
+    List<Finding> check(PackageSupply packages, boolean keep) throws IOException {
         HostFacts facts = skep.observe();
         skep.api().close();
         SkepPackage file = packages.choose(facts);
@@ -137,7 +138,7 @@ final class AdoptionHost {
     }
 
     /** Runs a step of {@code skepd adopt}, which may replace the engine behind {@link #api}. */
-    List<AdoptionFinding> run(String step) throws IOException {
+    List<Finding> run(String step) throws IOException {
         api.close();
         String output = skep.shell()
                 .run(
@@ -147,12 +148,9 @@ final class AdoptionHost {
         return findings(output);
     }
 
-    private static List<AdoptionFinding> findings(String output) {
-        return new String(output.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)
-                .lines()
-                .map(AdoptionFinding::parse)
-                .filter(Objects::nonNull)
-                .toList();
+    private static List<Finding> findings(String output) {
+        return AdoptionFindings.decode(
+                new String(output.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8));
     }
 
     /** Returns a JSON record, whose value is null if it does not exist. */

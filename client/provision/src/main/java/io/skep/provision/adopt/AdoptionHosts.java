@@ -1,7 +1,9 @@
 package io.skep.provision.adopt;
 
-import io.skep.common.adopt.AdoptionFinding;
-import io.skep.common.adopt.AdoptionFinding.Severity;
+import io.skep.apitypes.finding.AdoptionFindings;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
 import io.skep.provision.apply.HostTasks;
 import io.skep.provision.apply.ProvisionProgress;
@@ -112,23 +114,31 @@ public final class AdoptionHosts implements AutoCloseable {
         progress.note(text);
     }
 
+    void warn(FindingCode code, String text) {
+        progress.finding(AdoptionFindings.warning(code, text));
+    }
+
     /**
      * Prints findings, with blockers last, and fails if there is a blocker. A finding common to all hosts is printed
      * once.
      */
-    void print(Map<AdoptionHost, List<AdoptionFinding>> findings) throws IOException {
-        List<AdoptionFinding> merged = all.stream()
+    void print(Map<AdoptionHost, List<Finding>> findings) throws IOException {
+        List<Finding> merged = all.stream()
                 .flatMap(host -> findings.getOrDefault(host, List.of()).stream()
                         .map(finding -> all.stream()
                                         .allMatch(other -> findings.getOrDefault(other, List.of())
                                                 .contains(finding))
                                 ? finding
-                                : new AdoptionFinding(finding.severity(), host.name() + ": " + finding.text())))
+                                : new Finding(
+                                        finding.code(),
+                                        finding.severity(),
+                                        finding.subject(),
+                                        host.name() + ": " + finding.message())))
                 .distinct()
-                .sorted(Comparator.comparing(AdoptionFinding::severity).reversed())
+                .sorted(Comparator.comparing(Finding::severity).reversed())
                 .toList();
-        merged.forEach(finding -> progress.note(finding.line()));
-        if (merged.stream().anyMatch(finding -> finding.severity() == Severity.BLOCKER)) {
+        merged.forEach(progress::finding);
+        if (merged.stream().anyMatch(finding -> finding.severity() == Severity.CRITICAL)) {
             throw new IOException("stopped because of the blockers above; the swarm is unchanged");
         }
     }

@@ -1,5 +1,6 @@
 package io.skep.provision.adopt;
 
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.adopt.AdoptionStage;
 import io.skep.provision.adopt.AdoptionHosts.Confirmation;
 import io.skep.provision.adopt.AdoptionJournal.Phase;
@@ -68,7 +69,8 @@ public final class AdoptionUndo {
                 skep.pauseAllExcept("");
                 skep.demoteAllExcept(first.nodeId(), timeout);
             } catch (IOException e) {
-                hosts.note("warning: going on without Skep's managers: " + e.getMessage());
+                hosts.warn(
+                        FindingCode.ADOPTION_UNDO_STEP_FAILED, "going on without Skep's managers: " + e.getMessage());
             }
         }
         hosts.step(hosts.others(journal), "stop-skep", "stopping Skep");
@@ -109,7 +111,10 @@ public final class AdoptionUndo {
         for (AdoptionHost host : managers) {
             warnIfFails(() -> swarm.awaitTasks(journal.node(host.nodeId()), host.api(), timeout));
         }
-        hosts.forEach(managers, host -> new AttachedContainers(host).resume(text -> hosts.note("warning: " + text)));
+        hosts.forEach(
+                managers,
+                host -> new AttachedContainers(host)
+                        .resume(text -> hosts.warn(FindingCode.ADOPTION_UNDO_STEP_FAILED, text)));
     }
 
     private interface Wait {
@@ -121,7 +126,7 @@ public final class AdoptionUndo {
         try {
             wait.run();
         } catch (IOException e) {
-            hosts.note("warning: " + e.getMessage());
+            hosts.warn(FindingCode.ADOPTION_UNDO_STEP_FAILED, String.valueOf(e.getMessage()));
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Hint;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
 import io.skep.control.access.StackUpdatePolicy;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Command;

@@ -1,5 +1,8 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.HumanDuration;
 import io.skep.common.ShellWords;
 import io.skep.common.Times;
@@ -8,7 +11,6 @@ import io.skep.control.certificate.CertificateNeed;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.KeyHolders;
 import io.skep.control.certificate.OrderBackoff;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
@@ -23,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Describes the certificates of the proxy's names. It names no secret, as the caller may not see it. */
 public final class CertificateFindings {
@@ -37,12 +40,31 @@ public final class CertificateFindings {
      * The certificate of one name.
      *
      * @param summary its issuer and expiry, or the progress of its order
-     * @param problem why it needs attention, or empty
+     * @param finding why it needs attention, or null
      */
-    public record Report(String summary, String problem, List<Hint> hints) {
+    public record Report(String summary, @Nullable Finding finding) {
+        /** Returns the message of the finding, or an empty string. */
+        public String problem() {
+            return finding == null ? "" : finding.message();
+        }
+
+        /** Returns the problem as one of a subject that uses the name. */
+        Optional<Finding> findingFor(Finding.Subject subject, String host) {
+            return Optional.ofNullable(finding)
+                    .map(found -> new Finding(
+                                    found.code(),
+                                    Finding.Severity.WARNING,
+                                    subject,
+                                    host + ": " + found.message(),
+                                    List.of(),
+                                    found.hints())
+                            .withKey(host));
+        }
+
         /** Returns whether a retry would start another order. */
         public boolean isRetryable() {
-            return hints.stream().anyMatch(hint -> hint.command().startsWith(RETRY));
+            return finding != null
+                    && finding.hints().stream().anyMatch(hint -> hint.command().startsWith(RETRY));
         }
     }
 
@@ -61,20 +83,13 @@ public final class CertificateFindings {
     }
 
     /** Returns the problems of the names that services only get as files. */
-    List<StatusFinding> withoutRoutes(ClusterState visible) {
-        List<StatusFinding> findings = new ArrayList<>();
+    List<Finding> withoutRoutes(ClusterState visible) {
+        List<Finding> findings = new ArrayList<>();
         KeyHolders.byName(visible).forEach((name, services) -> {
             Report report = of(name);
-            if (!report.problem().isEmpty() && !routes.hosts().contains(name)) {
+            if (!routes.hosts().contains(name)) {
                 for (Service service : services) {
-                    findings.add(new StatusFinding(
-                                    StatusFinding.Severity.WARNING,
-                                    StatusFinding.Category.CERTIFICATE,
-                                    StatusFinding.Subject.of(service),
-                                    name + ": " + report.problem(),
-                                    List.of(),
-                                    report.hints())
-                            .withKey(name));
+                    report.findingFor(FindingSubjects.of(service), name).ifPresent(findings::add);
                 }
             }
         });
@@ -88,20 +103,22 @@ public final class CertificateFindings {
         Optional<String> served = sources.served(host).map(this::summary);
         if (need.source().getType() == CertificateSource.Type.NONE) {
             if (rehearsal) {
-                return new Report(served.orElse("none"), "", List.of());
+                return new Report(served.orElse("none"), null);
             }
             return new Report(
                     served.orElse("none"),
-                    (served.isPresent() ? "its certificate will not be renewed" : "it has no certificate")
-                            + (host.startsWith("*")
-                                    ? ": a wildcard outside the LAN domain needs ACME with a DNS provider"
-                                    : ": the name is outside the LAN domain, and ACME is off"),
-                    List.of(
-                            new Hint("get certificates from Let's Encrypt", "skep proxy acme set"),
-                            new Hint(
-                                    "or supply your own chain and key",
-                                    "skep secret create --label " + SkepLabel.PROXY_CERTIFICATE.key() + "=" + host
-                                            + " SECRET FILE")));
+                    Finding.of(
+                            FindingCode.PROXY_CERTIFICATE_NO_SOURCE,
+                            (served.isPresent() ? "its certificate will not be renewed" : "it has no certificate")
+                                    + (host.startsWith("*")
+                                            ? ": a wildcard outside the LAN domain needs ACME with a DNS provider"
+                                            : ": the name is outside the LAN domain, and ACME is off"),
+                            List.of(
+                                    new Hint("get certificates from Let's Encrypt", "skep proxy acme set"),
+                                    new Hint(
+                                            "or supply your own chain and key",
+                                            "skep secret create --label " + SkepLabel.PROXY_CERTIFICATE.key() + "="
+                                                    + host + " SECRET FILE"))));
         }
         if (attempt.hasFailure()) {
             return failure(host, served.orElse("failed"), need, attempt);
@@ -109,9 +126,14 @@ public final class CertificateFindings {
         boolean own = need.source().getType() == CertificateSource.Type.SECRET;
         if (need.isMetBy(record)
                 && Times.of(record.getIssued().getNotAfter()).isBefore(own ? now.plus(EXPIRY_WARNING) : now)) {
-            return new Report(summary(record), "its certificate " + expiry(record), own ? List.of(ROTATE) : List.of());
+            return new Report(
+                    summary(record),
+                    Finding.of(
+                            FindingCode.PROXY_CERTIFICATE_EXPIRY,
+                            "its certificate " + expiry(record),
+                            own ? List.of(ROTATE) : List.of()));
         }
-        return new Report(served.orElse(attempt.hasOrder() ? "ordered" : "pending"), "", List.of());
+        return new Report(served.orElse(attempt.hasOrder() ? "ordered" : "pending"), null);
     }
 
     private Report failure(String host, String summary, CertificateNeed need, CertificateAttempt attempt) {
@@ -119,15 +141,17 @@ public final class CertificateFindings {
         Cause cause = cause(host, failure.getReason());
         String problem = "failed to get a certificate: " + cause.text() + " (" + failure.getDetail() + ")";
         if (failure.getReason() == CertificateFailure.Reason.INVALID_SECRET) {
-            return new Report(summary, problem, List.of(ROTATE));
+            return new Report(summary, Finding.of(FindingCode.PROXY_CERTIFICATE_INVALID_SECRET, problem, ROTATE));
         }
         Instant next = OrderBackoff.notBefore(need, attempt, now);
         String command =
                 failure.getReason() == CertificateFailure.Reason.RATE_LIMIT ? "" : RETRY + ShellWords.quote(host);
         return new Report(
                 summary,
-                problem + (next.isAfter(now) ? "; next attempt in " + distance(next) : "; retrying"),
-                List.of(new Hint(cause.fix(), command)));
+                Finding.of(
+                        FindingCode.PROXY_CERTIFICATE_ORDER_FAILED,
+                        problem + (next.isAfter(now) ? "; next attempt in " + distance(next) : "; retrying"),
+                        List.of(new Hint(cause.fix(), command))));
     }
 
     private static Cause cause(String host, CertificateFailure.Reason reason) {

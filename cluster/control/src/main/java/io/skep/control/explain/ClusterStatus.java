@@ -1,15 +1,15 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.RejectionGroup;
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.HumanDuration;
 import io.skep.common.NodeCondition;
 import io.skep.common.ShellWords;
-import io.skep.control.explain.Explanation.Finding;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.Explanation.RejectionGroup;
-import io.skep.control.explain.FindingCollector.Diagnosis;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -47,7 +47,7 @@ public final class ClusterStatus {
     private final ClusterState visible;
     private final List<Member> members;
     private final Instant now;
-    private final List<StatusFinding> findings = new ArrayList<>();
+    private final List<Finding> findings = new ArrayList<>();
     private final int healthyServices;
     private @Nullable Explainer explainer;
 
@@ -65,7 +65,7 @@ public final class ClusterStatus {
     }
 
     /** Returns the findings, without node conditions, in no particular order. */
-    public List<StatusFinding> findings() {
+    public List<Finding> findings() {
         return List.copyOf(findings);
     }
 
@@ -79,19 +79,17 @@ public final class ClusterStatus {
                 || members.stream().allMatch(member -> visible.nodes().get(member.nodeId()) != null);
     }
 
-    public static StatusFinding finding(Subject node, NodeConditionReport condition) {
-        return new StatusFinding(
+    public static Finding finding(Subject node, NodeConditionReport condition) {
+        return new Finding(
+                        FindingCode.ofCondition(condition.getType()),
                         CRITICAL_CONDITIONS.contains(condition.getType())
                                         || NodeCondition.isBlocking(condition.getType())
                                 ? Severity.CRITICAL
                                 : Severity.WARNING,
-                        condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())
-                                ? Category.CERTIFICATE
-                                : Category.CONDITION,
                         node,
                         condition.getMessage(),
                         List.of(),
-                        StatusFinding.hints(condition.getFix()))
+                        Hint.ofFix(condition.getFix()))
                 .withKey(condition.getType() + " " + condition.getSubject());
     }
 
@@ -116,9 +114,9 @@ public final class ClusterStatus {
                     .forEach(member -> details.add(nameOf(member) + " is unreachable at " + member.address()));
         }
         details.add("no task is started or replaced; other findings are from the last known state");
-        findings.add(new StatusFinding(
+        findings.add(new Finding(
+                FindingCode.QUORUM_LOST,
                 Severity.CRITICAL,
-                Category.QUORUM,
                 Subject.CLUSTER,
                 "no quorum: this manager has no leader",
                 details,
@@ -151,10 +149,10 @@ public final class ClusterStatus {
                     addUnavailable(node, member != null, explained++ < EXPLAINED_MAX);
                 }
             } else if (member != null && !member.reachable() && quorum.isAvailable()) {
-                findings.add(new StatusFinding(
+                findings.add(new Finding(
+                        FindingCode.MANAGER_UNREACHABLE,
                         Severity.WARNING,
-                        Category.MANAGER,
-                        Subject.of(node),
+                        FindingSubjects.of(node),
                         "the leader cannot reach this manager at " + member.address(),
                         tolerance(),
                         List.of(new Hint("on that node, check the daemon and its firewall", "skep doctor"))));
@@ -173,7 +171,8 @@ public final class ClusterStatus {
         String name = DisplayFormat.name(node);
         List<String> details = new ArrayList<>(manager ? tolerance() : List.of());
         List<Hint> hints = new ArrayList<>();
-        for (Finding finding : explain ? explainer().explain(node).findings() : List.<Finding>of()) {
+        for (Explanation.Entry finding :
+                explain ? explainer().explain(node).findings() : List.<Explanation.Entry>of()) {
             // The other findings are about the node's former tasks and its last conditions.
             if (!finding.hints().isEmpty() && !finding.subjects().contains("node " + name)) {
                 if (!finding.subjects().equals(List.of(name))) {
@@ -188,10 +187,10 @@ public final class ClusterStatus {
                     "if it is gone for good, remove it",
                     (manager ? "skep node demote " + quoted + "\n" : "") + "skep node rm " + quoted));
         }
-        findings.add(new StatusFinding(
+        findings.add(new Finding(
+                manager ? FindingCode.MANAGER_UNAVAILABLE : FindingCode.NODE_UNAVAILABLE,
                 Severity.WARNING,
-                manager ? Category.MANAGER : Category.NODE,
-                Subject.of(node),
+                FindingSubjects.of(node),
                 PlacementExplainer.unavailable(node),
                 details.stream().limit(DETAILS_MAX).toList(),
                 hints.stream().distinct().limit(DETAILS_MAX).toList()));
@@ -214,13 +213,13 @@ public final class ClusterStatus {
             } else {
                 unhealthy.add(Map.entry(service, health));
             }
-            Diagnosis apart = NearFindings.apart(visible, service);
+            Finding apart = NearFindings.apart(visible, service);
             if (apart != null) {
-                findings.add(new StatusFinding(
+                findings.add(new Finding(
+                                apart.code(),
                                 Severity.WARNING,
-                                Category.PROXY,
-                                Subject.of(service),
-                                apart.text(),
+                                FindingSubjects.of(service),
+                                apart.message(),
                                 List.of(),
                                 apart.hints())
                         .withKey("near"));
@@ -246,12 +245,12 @@ public final class ClusterStatus {
         String message = service.getUpdateStatus().getMessage();
         List<Hint> hints = explain
                 ? explainer().explain(service).findings().stream()
-                        .filter(finding -> finding.text().equals(message))
+                        .filter(finding -> finding.code() == FindingCode.UPDATE_PAUSED)
                         .flatMap(finding -> finding.hints().stream())
                         .toList()
                 : List.of(why(service));
-        findings.add(
-                new StatusFinding(Severity.WARNING, Category.UPDATE, Subject.of(service), message, List.of(), hints));
+        findings.add(new Finding(
+                FindingCode.UPDATE_PAUSED, Severity.WARNING, FindingSubjects.of(service), message, List.of(), hints));
     }
 
     private void addUnhealthy(Service service, ServiceHealth health, boolean explain) {
@@ -265,7 +264,7 @@ public final class ClusterStatus {
         for (Task example : explain ? examples : List.<Task>of()) {
             Explanation explanation = explainer().explain(example);
             details.add(explanation.name() + ": " + explanation.summary());
-            for (Finding finding : explanation.findings()) {
+            for (Explanation.Entry finding : explanation.findings()) {
                 if (finding.subjects().contains(explanation.name())) {
                     finding.rejections().forEach(group -> details.add(describe(group)));
                     hints.addAll(finding.hints());
@@ -276,10 +275,10 @@ public final class ClusterStatus {
             hints.add(why(service));
         }
         String count = health.running() + "/" + health.desired() + " tasks running" + health.describeOutages();
-        findings.add(new StatusFinding(
+        findings.add(new Finding(
+                code(service, health),
                 severity(health),
-                Category.SERVICE,
-                Subject.of(service),
+                FindingSubjects.of(service),
                 TaskStates.isJob(service)
                         ? describeJob(service)
                         : health.running() < health.desired()
@@ -288,6 +287,22 @@ public final class ClusterStatus {
                                 : count + ", but they keep failing",
                 details.stream().limit(DETAILS_MAX).toList(),
                 hints));
+    }
+
+    private static FindingCode code(Service service, ServiceHealth health) {
+        if (TaskStates.isJob(service)) {
+            JobRun failed = ServiceHealth.failedRun(service);
+            if (failed == null) {
+                return FindingCode.JOB_BLOCKED;
+            }
+            return failed.getState() == JobRun.State.TIMED_OUT
+                    ? FindingCode.JOB_RUN_TIMED_OUT
+                    : FindingCode.JOB_RUN_FAILED;
+        }
+        if (health.running() < health.desired()) {
+            return health.running() == 0 ? FindingCode.SERVICE_DOWN : FindingCode.SERVICE_TASKS_MISSING;
+        }
+        return health.outages().isEmpty() ? FindingCode.SERVICE_CRASH_LOOP : FindingCode.SERVICE_UNREACHABLE;
     }
 
     private String describeJob(Service job) {
@@ -314,13 +329,15 @@ public final class ClusterStatus {
 
     private void addCertificates() {
         addCertificate(
+                FindingCode.SWARM_CA_EXPIRY,
                 Subject.CLUSTER,
                 "the swarm's root CA certificate",
                 SwarmCertificate.ofRoot(visible),
                 new Hint("rotate the CA", "skep swarm ca --rotate"));
         for (Node node : visible.nodes().values()) {
             addCertificate(
-                    Subject.of(node),
+                    FindingCode.SWARM_CERTIFICATE_EXPIRY,
+                    FindingSubjects.of(node),
                     "the node certificate was not renewed, and",
                     SwarmCertificate.of(node),
                     new Hint(
@@ -329,15 +346,16 @@ public final class ClusterStatus {
         }
     }
 
-    private void addCertificate(Subject subject, String what, @Nullable SwarmCertificate certificate, Hint hint) {
+    private void addCertificate(
+            FindingCode code, Subject subject, String what, @Nullable SwarmCertificate certificate, Hint hint) {
         if (certificate == null || !certificate.isExpiring(now)) {
             return;
         }
         Duration left = Duration.between(now, certificate.expiry());
         String time = HumanDuration.format(left.abs());
-        findings.add(new StatusFinding(
+        findings.add(new Finding(
+                code,
                 left.isNegative() ? Severity.CRITICAL : Severity.WARNING,
-                Category.CERTIFICATE,
                 subject,
                 what + (left.isNegative() ? " expired " + time + " ago" : " expires in " + time),
                 hint));

@@ -1,11 +1,12 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeRecords;
@@ -35,7 +36,7 @@ public final class DataFindings {
 
     private final ClusterState state;
     private final ClusterState visible;
-    private final List<StatusFinding> notices = new ArrayList<>();
+    private final List<Finding> notices = new ArrayList<>();
 
     private DataFindings(ClusterState state, ClusterState visible) {
         this.state = state;
@@ -43,7 +44,7 @@ public final class DataFindings {
     }
 
     /** Returns the findings and notices about the data in {@code visible}, the caller's view of the state. */
-    public static List<StatusFinding> of(ClusterState state, ClusterState visible) {
+    public static List<Finding> of(ClusterState state, ClusterState visible) {
         Set<String> sources = new TreeSet<>();
         visible.dataRecords().values().forEach(data -> sources.add(data.getSource()));
         visible.volumes().values().forEach(volume -> sources.add(volume.getName()));
@@ -84,17 +85,17 @@ public final class DataFindings {
     }
 
     /** Returns a warning for each copy of a source that a running service has left although nobody asked for that. */
-    static List<StatusFinding> abandoned(ClusterState visible, String source) {
-        List<StatusFinding> findings = new ArrayList<>();
+    static List<Finding> abandoned(ClusterState visible, String source) {
+        List<Finding> findings = new ArrayList<>();
         for (DataUse left : DataRecords.uses(visible, source)) {
             DataUse current = left.getState() == DataUse.State.ABANDONED ? successor(visible, source, left) : null;
             Service service = current == null ? null : visible.services().get(current.getServiceId());
             if (current != null && service != null) {
                 String node = DataRecords.nodeName(visible, left);
-                findings.add(new StatusFinding(
+                findings.add(new Finding(
+                                FindingCode.DATA_ABANDONED,
                                 Severity.WARNING,
-                                Category.DATA,
-                                Subject.of(service),
+                                FindingSubjects.of(service),
                                 "runs on node " + DataRecords.nodeName(visible, current) + " without the data that "
                                         + left.getTarget() + " had on node " + node,
                                 List.of(DataRecords.title(source) + " is not pinned, so each node has its own"),
@@ -159,6 +160,7 @@ public final class DataFindings {
         }
         String name = VolumeRecords.nodeName(state, nodeId);
         addNotice(
+                FindingCode.DATA_SECOND_COPY,
                 source,
                 nodeId,
                 "node " + name + " has a second copy, which no task uses",
@@ -194,6 +196,7 @@ public final class DataFindings {
         // Unpinned copies are deleted one at a time.
         boolean byNode = volume == null && !DataRecords.isHostPath(source) && nodes.size() > 1;
         addNotice(
+                FindingCode.DATA_UNUSED,
                 source,
                 "",
                 "no service uses its data" + (shared ? "" : " on " + names(nodes))
@@ -218,9 +221,9 @@ public final class DataFindings {
                 "skep volume rm " + ShellWords.quote(source) + options);
     }
 
-    private void addNotice(String source, String key, String message, Hint... hints) {
+    private void addNotice(FindingCode code, String source, String key, String message, Hint... hints) {
         Subject subject = new Subject(DataRecords.isHostPath(source) ? "path" : "volume", source, source);
-        notices.add(new StatusFinding(Severity.NOTICE, Category.DATA, subject, message, hints)
+        notices.add(new Finding(code, Severity.NOTICE, subject, message, hints)
                 .withKey(key)
                 .silent());
     }

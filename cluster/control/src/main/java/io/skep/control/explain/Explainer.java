@@ -1,9 +1,11 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.NodeCapabilities;
@@ -99,7 +101,8 @@ public final class Explainer {
             String name = DisplayFormat.serviceName(service);
             findings.add(
                     name,
-                    Diagnosis.of(
+                    Finding.of(
+                            FindingCode.SERVICE_STOPPED,
                             "it was stopped on request, and gets no tasks",
                             new Hint("start it", "skep start " + ShellWords.quote(name))));
             return new Explanation("service", service.getId(), name, "stopped", findings.list());
@@ -127,7 +130,7 @@ public final class Explainer {
         if (TaskStates.isGlobal(service) && JobRuns.isActive(service)) {
             addSkippedNodes(service, newest, findings);
         }
-        Diagnosis apart = NearFindings.apart(visible, service);
+        Finding apart = NearFindings.apart(visible, service);
         if (apart != null) {
             findings.add(DisplayFormat.serviceName(service), apart);
         }
@@ -177,14 +180,12 @@ public final class Explainer {
     private static int addConditions(Node node, List<NodeConditionReport> conditions, FindingCollector findings) {
         boolean current = node.getStatus().getState() == NodeStatus.State.READY;
         for (NodeConditionReport condition : conditions) {
-            List<String> fix = condition.getFix().lines().toList();
-            List<Hint> hints = new ArrayList<>();
-            if (!fix.isEmpty()) {
-                hints.add(new Hint(fix.getFirst(), String.join("\n", fix.subList(1, fix.size()))));
-            }
             findings.add(
                     "node " + DisplayFormat.name(node),
-                    new Diagnosis((current ? "" : "last reported: ") + condition.getMessage(), List.of(), hints));
+                    Finding.of(
+                            FindingCode.ofCondition(condition.getType()),
+                            (current ? "" : "last reported: ") + condition.getMessage(),
+                            Hint.ofFix(condition.getFix())));
         }
         return conditions.size();
     }
@@ -261,14 +262,17 @@ public final class Explainer {
         if (update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED) {
             findings.add(
                     DisplayFormat.serviceName(service),
-                    Diagnosis.of(
+                    Finding.of(
+                            FindingCode.UPDATE_PAUSED,
                             service.getUpdateStatus().getMessage(),
                             new Hint("roll back to the previous spec", "skep service rollback " + name),
                             new Hint("resume the update", "skep service update " + name)));
         } else if (update == UpdateState.ROLLBACK_STARTED || update == UpdateState.ROLLBACK_COMPLETED) {
             findings.add(
                     DisplayFormat.serviceName(service),
-                    Diagnosis.of(service.getUpdateStatus().getMessage()));
+                    Finding.of(
+                            FindingCode.UPDATE_ROLLED_BACK,
+                            service.getUpdateStatus().getMessage()));
         }
     }
 
@@ -289,7 +293,8 @@ public final class Explainer {
         if (!names.isEmpty()) {
             findings.add(
                     DisplayFormat.serviceName(service),
-                    new Diagnosis("not scheduled on these nodes", FindingCollector.groupByReasons(names), List.of()));
+                    Finding.of(FindingCode.SERVICE_SKIPS_NODES, "not scheduled on these nodes")
+                            .withRejections(FindingCollector.groupByReasons(names)));
         }
     }
 
@@ -318,15 +323,15 @@ public final class Explainer {
         } else {
             Task next = taskExplainer.successor(service, task);
             if (next == null) {
-                Diagnosis said = taskExplainer.explainCurrent(service, task);
-                summary = said.text();
+                Finding said = taskExplainer.explainCurrent(service, task);
+                summary = said.message();
                 if (!said.rejections().isEmpty() || !said.hints().isEmpty()) {
                     findings.add(name, said);
                 }
             } else {
                 summary = taskExplainer.describeTermination(task, next)
                         + (task.getNodeId().isEmpty() ? "" : "; it was assigned to " + taskExplainer.nodeOf(task));
-                findings.add(name, new Diagnosis("replaced by task " + next.getId(), List.of(), List.of()));
+                findings.add(name, Finding.of(FindingCode.TASK_REPLACED, "replaced by task " + next.getId()));
                 findings.add(name, taskExplainer.explainCurrent(service, next));
             }
         }
@@ -352,7 +357,9 @@ public final class Explainer {
             Service service = state.services().get(task.getServiceId());
             Task next = service == null ? null : taskExplainer.successor(service, task);
             if (next != null && !next.getNodeId().equals(node.getId()) && TaskStates.sameVersion(task, next)) {
-                findings.add(DisplayFormat.name(task), Diagnosis.of(taskExplainer.describeTermination(task, next)));
+                findings.add(
+                        DisplayFormat.name(task),
+                        Finding.of(FindingCode.TASK_RESCHEDULED, taskExplainer.describeTermination(task, next)));
             }
         }
         String summary = (available ? "node is ready and active" : PlacementExplainer.unavailable(node))
@@ -362,11 +369,17 @@ public final class Explainer {
         if (available) {
             addServices(node, running, findings);
         } else if (ready && node.getSpec().getAvailability() != Availability.ACTIVE) {
-            findings.add(name, Diagnosis.of("does not accept new tasks", PlacementExplainer.activateHint(node)));
+            findings.add(
+                    name,
+                    Finding.of(
+                            FindingCode.NODE_NOT_ACTIVE,
+                            "does not accept new tasks",
+                            PlacementExplainer.activateHint(node)));
         } else if (!ready) {
             findings.add(
                     name,
-                    Diagnosis.of(
+                    Finding.of(
+                            FindingCode.NODE_UNAVAILABLE,
                             "no manager receives its heartbeats",
                             new Hint(
                                     "on that node, check that the daemon is running"
@@ -401,7 +414,8 @@ public final class Explainer {
                     } else if (running == 0) {
                         findings.add(
                                 name,
-                                Diagnosis.of(
+                                Finding.of(
+                                        FindingCode.NODE_IDLE,
                                         "could run on this node, but running tasks are"
                                                 + " not rebalanced when a node becomes available",
                                         new Hint(
@@ -414,7 +428,8 @@ public final class Explainer {
         if (!names.isEmpty()) {
             findings.add(
                     DisplayFormat.name(node),
-                    new Diagnosis("cannot run these services", FindingCollector.groupByReasons(names), List.of()));
+                    Finding.of(FindingCode.NODE_UNSUITABLE, "cannot run these services")
+                            .withRejections(FindingCollector.groupByReasons(names)));
         }
     }
 }

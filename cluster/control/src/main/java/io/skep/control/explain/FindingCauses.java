@@ -1,11 +1,12 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Category;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.dependency.Dependency;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.DumpFailure;
@@ -57,7 +58,7 @@ public final class FindingCauses {
     private final List<Node> unavailable;
 
     /** The most important finding about the health of each node and service, by its ID. */
-    private final Map<String, StatusFinding> health = new LinkedHashMap<>();
+    private final Map<String, Finding> health = new LinkedHashMap<>();
 
     /** The unavailable node that took a service of a stack down, by stack. */
     private final Map<String, String> lostByStack = new LinkedHashMap<>();
@@ -68,7 +69,7 @@ public final class FindingCauses {
     /** The stacks whose failed deployment a notice has reported. */
     private final Set<String> stacksWithNotice = new LinkedHashSet<>();
 
-    private FindingCauses(ClusterState state, List<StatusFinding> findings, Instant now) {
+    private FindingCauses(ClusterState state, List<Finding> findings, Instant now) {
         this.state = state;
         this.now = now;
         this.unavailable = state.nodes().values().stream()
@@ -79,19 +80,19 @@ public final class FindingCauses {
     }
 
     /** Returns a problem for each finding, most important first. */
-    public static List<ObservedProblem> problems(ClusterState state, List<StatusFinding> findings, Instant now) {
-        List<StatusFinding> sorted = new ArrayList<>(findings);
+    public static List<ObservedProblem> problems(ClusterState state, List<Finding> findings, Instant now) {
+        List<Finding> sorted = new ArrayList<>(findings);
         // The status omits the conditions of a node that is down, but they are not resolved.
         state.nodes().values().stream()
                 .filter(node -> !isReady(node))
                 .forEach(node -> ClusterConditions.of(state, node)
-                        .forEach(condition -> sorted.add(ClusterStatus.finding(Subject.of(node), condition)
+                        .forEach(condition -> sorted.add(ClusterStatus.finding(FindingSubjects.of(node), condition)
                                 .silent())));
-        sorted.sort(StatusFinding.ORDER);
+        sorted.sort(Finding.ORDER);
         return new FindingCauses(state, sorted, now).group(sorted);
     }
 
-    private void index(StatusFinding finding) {
+    private void index(Finding finding) {
         Subject subject = finding.subject();
         if (finding.isSilent()) {
             if (finding.severity() != Severity.NOTICE && subject.equals(Subject.stack(subject.name()))) {
@@ -112,12 +113,12 @@ public final class FindingCauses {
         }
     }
 
-    private List<ObservedProblem> group(List<StatusFinding> findings) {
-        Map<StatusFinding, List<StatusFinding>> effects = new LinkedHashMap<>();
+    private List<ObservedProblem> group(List<Finding> findings) {
+        Map<Finding, List<Finding>> effects = new LinkedHashMap<>();
         List<ObservedProblem> problems = new ArrayList<>();
-        for (StatusFinding finding : findings) {
-            StatusFinding root = root(finding);
-            List<StatusFinding> group = effects.computeIfAbsent(root, _ -> new ArrayList<>());
+        for (Finding finding : findings) {
+            Finding root = root(finding);
+            List<Finding> group = effects.computeIfAbsent(root, _ -> new ArrayList<>());
             if (!root.equals(finding)) {
                 group.add(finding);
                 problems.add(problem(finding, List.of(), Handling.MUTED));
@@ -127,11 +128,11 @@ public final class FindingCauses {
         return problems;
     }
 
-    private StatusFinding root(StatusFinding finding) {
+    private Finding root(Finding finding) {
         Set<String> visited = new LinkedHashSet<>();
-        StatusFinding root = finding;
+        Finding root = finding;
         while (!isMuted(root)) {
-            StatusFinding cause = health.get(causeId(root));
+            Finding cause = health.get(causeId(root));
             if (cause == null) {
                 break;
             }
@@ -144,7 +145,7 @@ public final class FindingCauses {
     }
 
     /** Returns the ID of the node or service whose failure explains a finding, or an empty string. */
-    private String causeId(StatusFinding finding) {
+    private String causeId(Finding finding) {
         Subject subject = finding.subject();
         Service service = state.services().get(subject.id());
         if (service != null && finding.category() == Category.SERVICE) {
@@ -161,7 +162,7 @@ public final class FindingCauses {
     private String failedDependency(Service service) {
         for (Dependency dependency : Dependency.of(service)) {
             Service other = state.services().byName(dependency.service());
-            StatusFinding finding = other == null ? null : health.get(other.getId());
+            Finding finding = other == null ? null : health.get(other.getId());
             if (other != null
                     && finding != null
                     && (finding.severity() == Severity.CRITICAL || TaskStates.isJob(other))) {
@@ -203,7 +204,7 @@ public final class FindingCauses {
                 .orElse(null);
     }
 
-    private boolean isMuted(StatusFinding finding) {
+    private boolean isMuted(Finding finding) {
         Node node = state.nodes().get(causeId(finding));
         if (finding.isSilent() || (node != null && isDrained(node))) {
             return true;
@@ -223,7 +224,7 @@ public final class FindingCauses {
         return update != null && update.getPhaseValue() > StackUpdate.Phase.PREPARING_VALUE;
     }
 
-    private Handling handling(StatusFinding finding) {
+    private Handling handling(Finding finding) {
         if (isMuted(finding)) {
             return Handling.MUTED;
         }
@@ -240,7 +241,7 @@ public final class FindingCauses {
                 : Handling.NORMAL;
     }
 
-    private static ObservedProblem problem(StatusFinding finding, List<StatusFinding> effects, Handling handling) {
+    private static ObservedProblem problem(Finding finding, List<Finding> effects, Handling handling) {
         Subject subject = finding.subject();
         List<String> details = new ArrayList<>(finding.details());
         Severity severity = finding.severity();
@@ -258,7 +259,7 @@ public final class FindingCauses {
                 String.join("/", category.name(), subject.type(), subject.id(), finding.key()),
                 switch (severity) {
                     case CRITICAL -> Notification.Severity.CRITICAL;
-                    case WARNING -> Notification.Severity.WARNING;
+                    case WARNING, UNKNOWN -> Notification.Severity.WARNING;
                     case NOTICE -> Notification.Severity.INFO;
                 },
                 NotificationText.describe(
@@ -280,7 +281,7 @@ public final class FindingCauses {
         return service.getSpec().getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
     }
 
-    private static boolean isNodeLoss(StatusFinding finding) {
+    private static boolean isNodeLoss(Finding finding) {
         return finding.category() == Category.NODE || finding.category() == Category.MANAGER;
     }
 

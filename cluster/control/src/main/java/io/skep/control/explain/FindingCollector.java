@@ -1,8 +1,8 @@
 package io.skep.control.explain;
 
-import io.skep.control.explain.Explanation.Finding;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.Explanation.RejectionGroup;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.RejectionGroup;
+import io.skep.apitypes.status.Explanation;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,24 +13,18 @@ final class FindingCollector {
     private static final int NAMES_MAX = 8;
     private static final int PLACES_MAX = 20;
 
-    /** A finding without its subjects. */
-    record Diagnosis(String text, List<RejectionGroup> rejections, List<Hint> hints) {
-        static Diagnosis of(String text, Hint... hints) {
-            return new Diagnosis(text, List.of(), List.of(hints));
-        }
+    /** The keys have no subjects. */
+    private final Map<Explanation.Entry, List<String>> subjects = new LinkedHashMap<>();
+
+    void add(String subject, Finding finding) {
+        subjects.computeIfAbsent(Explanation.Entry.of(finding), _ -> new ArrayList<>())
+                .add(subject);
     }
 
-    private final Map<Diagnosis, List<String>> subjects = new LinkedHashMap<>();
-
-    void add(String subject, Diagnosis diagnosis) {
-        subjects.computeIfAbsent(diagnosis, key -> new ArrayList<>()).add(subject);
-    }
-
-    List<Finding> list() {
-        List<Finding> findings = new ArrayList<>();
-        subjects.forEach((diagnosis, names) -> findings.add(
-                new Finding(first(names), more(names), diagnosis.text(), diagnosis.rejections(), diagnosis.hints())));
-        return findings;
+    List<Explanation.Entry> list() {
+        List<Explanation.Entry> entries = new ArrayList<>();
+        subjects.forEach((entry, names) -> entries.add(entry.withSubjects(first(names), more(names))));
+        return entries;
     }
 
     /**

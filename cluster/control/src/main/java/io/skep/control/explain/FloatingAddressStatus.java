@@ -1,9 +1,10 @@
 package io.skep.control.explain;
 
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.view.DisplayFormat;
@@ -91,10 +92,11 @@ public record FloatingAddressStatus(String address, List<Candidate> managers) {
     }
 
     /** Returns why clients cannot rely on the address. */
-    public Optional<StatusFinding> finding() {
+    public Optional<Finding> finding() {
         for (Candidate manager : managers) {
             if (!manager.report().getConflict().isEmpty()) {
                 return critical(
+                        FindingCode.FLOATING_ADDRESS_CONFLICT,
                         "floating address " + address + " is in use by the device with MAC address "
                                 + manager.report().getConflict(),
                         List.of(),
@@ -105,6 +107,7 @@ public record FloatingAddressStatus(String address, List<Candidate> managers) {
             return Optional.empty();
         }
         return critical(
+                FindingCode.FLOATING_ADDRESS_UNAVAILABLE,
                 "no manager can hold floating address " + address,
                 managers.stream()
                         .map(manager -> manager.name() + ": " + manager.report().getProblem())
@@ -114,8 +117,7 @@ public record FloatingAddressStatus(String address, List<Candidate> managers) {
                         "skep address status"));
     }
 
-    private static Optional<StatusFinding> critical(String message, List<String> details, Hint hint) {
-        return Optional.of(new StatusFinding(
-                Severity.CRITICAL, Category.ADDRESS, Subject.CLUSTER, message, details, List.of(hint)));
+    private static Optional<Finding> critical(FindingCode code, String message, List<String> details, Hint hint) {
+        return Optional.of(new Finding(code, Severity.CRITICAL, Subject.CLUSTER, message, details, List.of(hint)));
     }
 }

@@ -1,9 +1,10 @@
 package io.skep.control.explain;
 
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.control.follow.FollowStatus;
 import io.skep.control.follow.FollowedStacks;
 import io.skep.control.follow.StackDrift;
@@ -19,8 +20,8 @@ public final class FollowFindings {
 
     private FollowFindings() {}
 
-    public static List<StatusFinding> of(ClusterState state, ClusterState visible) {
-        List<StatusFinding> findings = new ArrayList<>();
+    public static List<Finding> of(ClusterState state, ClusterState visible) {
+        List<Finding> findings = new ArrayList<>();
         for (FollowedStack stack : visible.followedStacks().values()) {
             FollowStatus problem = FollowStatus.problem(state, stack);
             if (problem != null) {
@@ -30,6 +31,7 @@ public final class FollowFindings {
             if (!drift.isEmpty()) {
                 // Whoever made the change needs no message about it.
                 findings.add(finding(
+                                FindingCode.GIT_DRIFT,
                                 Severity.NOTICE,
                                 stack,
                                 "it differs from commit " + FollowedStacks.abbreviate(stack.getAppliedCommit()),
@@ -44,11 +46,12 @@ public final class FollowFindings {
         return findings;
     }
 
-    private static StatusFinding describe(FollowedStack stack, FollowStatus problem) {
+    private static Finding describe(FollowedStack stack, FollowStatus problem) {
         Stream<String> cause = problem.error().lines();
         return switch (problem.phase()) {
             case PAUSED ->
                 finding(
+                                FindingCode.GIT_PAUSED,
                                 Severity.WARNING,
                                 stack,
                                 "deployment from git is paused, because the cluster was restored to an earlier time",
@@ -59,6 +62,7 @@ public final class FollowFindings {
                         .withKey("paused");
             case SUSPENDED ->
                 finding(
+                                FindingCode.GIT_SUSPENDED,
                                 Severity.WARNING,
                                 stack,
                                 "deployment from git is suspended",
@@ -68,6 +72,7 @@ public final class FollowFindings {
             // The notification was sent when it failed.
             case FAILED ->
                 finding(
+                                FindingCode.GIT_DEPLOYMENT_FAILED,
                                 Severity.WARNING,
                                 stack,
                                 "failed to deploy commit " + FollowedStacks.abbreviate(stack.getHead()),
@@ -79,6 +84,7 @@ public final class FollowFindings {
                         .silent();
             case WAITING ->
                 finding(
+                                FindingCode.GIT_DEPLOYMENT_WAITING,
                                 Severity.WARNING,
                                 stack,
                                 "commit " + FollowedStacks.abbreviate(stack.getHead())
@@ -91,6 +97,7 @@ public final class FollowFindings {
                         .silent();
             default ->
                 finding(
+                                FindingCode.GIT_UNREACHABLE,
                                 Severity.WARNING,
                                 stack,
                                 "failed to read repository "
@@ -103,11 +110,16 @@ public final class FollowFindings {
         };
     }
 
-    private static StatusFinding finding(
-            Severity severity, FollowedStack stack, String message, Stream<String> details, Hint hint) {
-        return new StatusFinding(
+    private static Finding finding(
+            FindingCode code,
+            Severity severity,
+            FollowedStack stack,
+            String message,
+            Stream<String> details,
+            Hint hint) {
+        return new Finding(
+                code,
                 severity,
-                Category.GIT,
                 Subject.stack(stack.getId()),
                 message,
                 details.limit(DETAILS_MAX).toList(),

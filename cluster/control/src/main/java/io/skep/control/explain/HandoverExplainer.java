@@ -1,9 +1,10 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.HumanDuration;
 import io.skep.common.ShellWords;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeRecords;
@@ -30,16 +31,18 @@ final class HandoverExplainer {
                 .forEach(task -> findings.add(DisplayFormat.name(task), diagnosis(visible, task, now)));
     }
 
-    private static Diagnosis diagnosis(ClusterState visible, Task task, Instant now) {
+    private static Finding diagnosis(ClusterState visible, Task task, Instant now) {
         String node = VolumeRecords.nodeName(visible, task.getNodeId());
         if (!TaskStates.outlastsDrain(task)) {
-            return Diagnosis.of(
+            return Finding.of(
+                    FindingCode.TASK_REBALANCING,
                     "a rebalance is moving it from node " + node,
                     new Hint("cancel the rebalance", "skep node rebalance --cancel"));
         }
         Duration left =
                 Duration.between(now, ProtoTimes.instant(task.getHandover().getDeadline()));
-        return Diagnosis.of(
+        return Finding.of(
+                FindingCode.TASK_DRAINING,
                 "runs on the drained node " + node + " until its replacement does, for at most "
                         + HumanDuration.format(left) + " more",
                 new Hint("end the drain", "skep node resume " + ShellWords.quote(node)));

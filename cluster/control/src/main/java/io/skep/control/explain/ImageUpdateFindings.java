@@ -1,12 +1,13 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.Times;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.image.UpdateOutlook;
 import io.skep.control.image.WatchedService;
 import io.skep.control.model.Rehearsal;
@@ -31,21 +32,21 @@ public final class ImageUpdateFindings {
 
     private ImageUpdateFindings() {}
 
-    public static List<StatusFinding> of(ClusterState state, ClusterState visible, Instant now) {
+    public static List<Finding> of(ClusterState state, ClusterState visible, Instant now) {
         if (Rehearsal.isActive(state)) {
             return List.of();
         }
-        List<StatusFinding> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         Map<String, String> outages = new TreeMap<>();
         for (WatchedService watched : WatchedService.all(state)) {
             if (visible.services().get(watched.id()) == null) {
                 continue;
             }
             if (watched.watch().getPaused() && watched.policy().isAutomatic()) {
-                findings.add(new StatusFinding(
+                findings.add(new Finding(
+                                FindingCode.IMAGE_UPDATES_PAUSED,
                                 Severity.WARNING,
-                                Category.IMAGE,
-                                Subject.of(watched.service()),
+                                FindingSubjects.of(watched.service()),
                                 "image updates are paused, because the cluster was restored to an earlier time",
                                 new Hint("see what would be installed", "skep update ls --check"),
                                 new Hint("install it, and resume", "skep update run " + watched.name()))
@@ -67,7 +68,8 @@ public final class ImageUpdateFindings {
             if (service.getSpec().getAnnotations().containsLabels(SkepLabel.UPDATE.key())
                     && state.imageWatches().get(service.getId()) == null) {
                 findings.add(notice(
-                                Subject.of(service),
+                                FindingCode.IMAGE_LABEL_INACTIVE,
+                                FindingSubjects.of(service),
                                 "the label " + SkepLabel.UPDATE.key() + " is not in effect",
                                 new Hint(
                                         "check its value, and confirm it with any update",
@@ -75,9 +77,9 @@ public final class ImageUpdateFindings {
                         .withKey("inactive"));
             }
         }
-        outages.forEach((registry, error) -> findings.add(new StatusFinding(
+        outages.forEach((registry, error) -> findings.add(new Finding(
+                        FindingCode.IMAGE_REGISTRY_UNREACHABLE,
                         Severity.WARNING,
-                        Category.IMAGE,
                         Subject.CLUSTER,
                         "failed to check " + registry + " for newer images",
                         List.of(error),
@@ -89,17 +91,18 @@ public final class ImageUpdateFindings {
         return findings;
     }
 
-    private static StatusFinding of(WatchedService watched, NewerRelease release) {
+    private static Finding of(WatchedService watched, NewerRelease release) {
         return notice(
-                        Subject.of(watched.service()),
+                        FindingCode.IMAGE_OUTSIDE_POLICY,
+                        FindingSubjects.of(watched.service()),
                         UpdatedImages.repository(watched.image()) + ":" + release.getTag()
                                 + " is available, but outside the update policy",
                         new Hint("if you want it, read its release notes, then change the service's image", ""))
                 .withKey("release " + release.getLine());
     }
 
-    private static Optional<StatusFinding> of(WatchedService watched, UpdateOutlook outlook) {
-        Subject subject = Subject.of(watched.service());
+    private static Optional<Finding> of(WatchedService watched, UpdateOutlook outlook) {
+        Subject subject = FindingSubjects.of(watched.service());
         String image = UpdatedImages.shortName(outlook.image());
         String run = "skep update run " + watched.name();
         String rejection = watched.watch().getRejection();
@@ -107,10 +110,15 @@ public final class ImageUpdateFindings {
                 switch (outlook.state()) {
                     case CHECKING, CURRENT, UPDATING -> null;
                     case AVAILABLE ->
-                        notice(subject, image + " is available", new Hint("install it", run))
+                        notice(
+                                        FindingCode.IMAGE_AVAILABLE,
+                                        subject,
+                                        image + " is available",
+                                        new Hint("install it", run))
                                 .withKey(image);
                     case UNSUITABLE ->
                         notice(
+                                        FindingCode.IMAGE_UNSUITABLE,
                                         subject,
                                         image + " is skipped: " + outlook.detail(),
                                         new Hint(
@@ -119,6 +127,7 @@ public final class ImageUpdateFindings {
                                 .withKey("platforms " + image);
                     case SKIPPED ->
                         notice(
+                                        FindingCode.IMAGE_SKIPPED,
                                         subject,
                                         image + " is skipped: " + outlook.detail(),
                                         new Hint("wait for the next version, or try this one again", run + " --retry"))
@@ -128,13 +137,19 @@ public final class ImageUpdateFindings {
                         rejection.isEmpty()
                                 ? null
                                 : warning(
+                                                FindingCode.IMAGE_UPDATE_REJECTED,
                                                 subject,
                                                 "cannot be updated to " + image,
                                                 rejection,
                                                 new Hint("fix the cause, then update it", run))
                                         .withKey("rejected");
                     case ERROR ->
-                        warning(subject, "failed to check for a newer image", outlook.detail(), checkHint(watched))
+                        warning(
+                                        FindingCode.IMAGE_CHECK_FAILED,
+                                        subject,
+                                        "failed to check for a newer image",
+                                        outlook.detail(),
+                                        checkHint(watched))
                                 .withKey("check");
                 });
     }
@@ -152,11 +167,11 @@ public final class ImageUpdateFindings {
                         + watched.policy().mode() + " " + watched.name());
     }
 
-    private static StatusFinding notice(Subject subject, String message, Hint hint) {
-        return new StatusFinding(Severity.NOTICE, Category.IMAGE, subject, message, hint);
+    private static Finding notice(FindingCode code, Subject subject, String message, Hint hint) {
+        return new Finding(code, Severity.NOTICE, subject, message, hint);
     }
 
-    private static StatusFinding warning(Subject subject, String message, String cause, Hint hint) {
-        return new StatusFinding(Severity.WARNING, Category.IMAGE, subject, message, List.of(cause), List.of(hint));
+    private static Finding warning(FindingCode code, Subject subject, String message, String cause, Hint hint) {
+        return new Finding(code, Severity.WARNING, subject, message, List.of(cause), List.of(hint));
     }
 }

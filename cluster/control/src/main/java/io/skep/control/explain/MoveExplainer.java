@@ -1,8 +1,9 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MoveStatus;
 import io.skep.control.volume.NamedMount;
@@ -48,12 +49,15 @@ final class MoveExplainer {
         if (VolumeRecords.isMoving(volume)) {
             findings.add(
                     "volume " + volume.getName(),
-                    Diagnosis.of(
-                            "moving " + route + ": " + status, new Hint("cancel the move", command + " --cancel")));
+                    Finding.of(
+                            FindingCode.VOLUME_MOVING,
+                            "moving " + route + ": " + status,
+                            new Hint("cancel the move", command + " --cancel")));
         } else if (move.getDraining()) {
             findings.add(
                     "volume " + volume.getName(),
-                    Diagnosis.of(
+                    Finding.of(
+                            FindingCode.VOLUME_NOT_DRAINED,
                             "still on the drained node " + source
                                     + (move.getTasksStay() && hasRunningTask(volume)
                                             ? ", where its tasks keep running"

@@ -1,9 +1,10 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.NearGroups;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -20,7 +21,7 @@ final class NearFindings {
     private NearFindings() {}
 
     /** Returns null unless both services run, on different nodes. */
-    static @Nullable Diagnosis apart(ClusterState visible, Service service) {
+    static @Nullable Finding apart(ClusterState visible, Service service) {
         String name = NearGroups.anchorName(service);
         Service anchor = name.isEmpty() ? null : visible.services().byName(name);
         if (anchor == null || TaskStates.isJob(service)) {
@@ -32,7 +33,8 @@ final class NearFindings {
             return null;
         }
         String other = DisplayFormat.serviceName(anchor);
-        return Diagnosis.of(
+        return Finding.of(
+                FindingCode.SERVICE_NOT_NEAR,
                 "runs on another node than " + other + ", which cannot see it through the Docker socket",
                 new Hint(
                         "place it again; first check its constraints, and move its volumes to that node",

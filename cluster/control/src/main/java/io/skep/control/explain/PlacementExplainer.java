@@ -1,9 +1,9 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ByteSizes;
 import io.skep.common.EditDistance;
 import io.skep.common.ShellWords;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.WindowsLimit;
@@ -280,7 +280,7 @@ final class PlacementExplainer {
             }
             if (node.getStatus().getState() == NodeStatus.State.READY) {
                 NodeConditionReport blocking = Nodes.blockingCondition(node);
-                hints.addAll(blocking == null ? List.of(activateHint(node)) : StatusFinding.hints(blocking.getFix()));
+                hints.addAll(blocking == null ? List.of(activateHint(node)) : Hint.ofFix(blocking.getFix()));
             } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
                 hints.add(new Hint(
                         "start " + DisplayFormat.name(node) + " and its daemon, or check that it can reach a manager",

@@ -1,9 +1,10 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.TaskOutage.Fault;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskPorts;
@@ -45,7 +46,7 @@ final class ProxyFaults {
     private static final Duration AFTERMATH = Duration.ofMinutes(1);
 
     /** A fault, and the age until which a task may have it because it is starting. */
-    record Symptom(Fault fault, Duration grace) {}
+    record Symptom(Finding fault, Duration grace) {}
 
     private final boolean routed;
     private final List<Integer> tlsPorts;
@@ -93,7 +94,7 @@ final class ProxyFaults {
 
     /** Returns the fault of a running task that has had time to start, or null. */
     @Nullable
-    Fault of(Task task) {
+    Finding of(Task task) {
         Symptom symptom = symptom(task);
         return symptom == null || now.isBefore(TaskStates.statusTime(task).plus(symptom.grace()))
                 ? null
@@ -126,6 +127,7 @@ final class ProxyFaults {
         if (sockets != null && sockets.binding(port) == Binding.LOOPBACK) {
             return new Symptom(
                     fault(
+                            FindingCode.TASK_PORT_LOOPBACK,
                             "refuses the HTTPS proxy, because port " + port + "/tcp is open only on loopback",
                             bind(port)),
                     grace);
@@ -133,13 +135,14 @@ final class ProxyFaults {
         if (sockets != null && sockets.binding(port) == Binding.NONE) {
             return new Symptom(
                     fault(
+                            FindingCode.TASK_PORT_CLOSED,
                             "refuses the HTTPS proxy, because nothing listens on port " + port + "/tcp",
                             sockets.reachable().isEmpty() ? logs(task) : label(task, port, sockets)),
                     sockets.sockets().stream().allMatch(ListeningSocket::getUdp) && closed.isEmpty()
                             ? SLOW_START
                             : grace);
         }
-        Fault fault =
+        Finding fault =
                 (failure == null || failure.getPort() != (port == task.getSpec().getProxyPort() ? 0 : port))
                         ? null
                         : describe(failure, task, port, sockets);
@@ -149,11 +152,12 @@ final class ProxyFaults {
     }
 
     /** Returns null for a kind that only a later release knows. */
-    private @Nullable Fault describe(BackendFailure failure, Task task, int number, @Nullable TaskSockets sockets) {
+    private @Nullable Finding describe(BackendFailure failure, Task task, int number, @Nullable TaskSockets sockets) {
         String port = "port " + number + "/tcp";
         if (tlsPorts.contains(number)
                 && (failure.getKind() == Kind.NO_RESPONSE || failure.getKind() == Kind.INVALID_RESPONSE)) {
             return fault(
+                    FindingCode.PROXY_BACKEND_HANDSHAKE_FAILED,
                     "fails the HTTPS proxy's TLS handshake on " + port + ", or does not respond",
                     new Hint(
                             "check that the port speaks HTTPS, and that its certificate is valid and matches the label "
@@ -163,33 +167,51 @@ final class ProxyFaults {
         }
         Hint network = new Hint("on the task's node and the proxy's, check the network", "skep doctor");
         return switch (failure.getKind()) {
-            case NO_TASK -> fault("is unknown to the routing mesh, so the HTTPS proxy responds with 503", network);
+            case NO_TASK ->
+                fault(
+                        FindingCode.PROXY_BACKEND_UNKNOWN,
+                        "is unknown to the routing mesh, so the HTTPS proxy responds with 503",
+                        network);
             case REFUSED ->
-                fault("refuses the HTTPS proxy's connections to " + port, bind(number), label(task, number, sockets));
+                fault(
+                        FindingCode.PROXY_BACKEND_REFUSED,
+                        "refuses the HTTPS proxy's connections to " + port,
+                        bind(number),
+                        label(task, number, sockets));
             case NO_CONNECTION ->
-                fault("lets the HTTPS proxy's connections to " + port + " time out", network, logs(task));
+                fault(
+                        FindingCode.PROXY_BACKEND_TIMEOUT,
+                        "lets the HTTPS proxy's connections to " + port + " time out",
+                        network,
+                        logs(task));
             case NO_RESPONSE ->
-                fault("does not respond to the HTTPS proxy on " + port + " before its clients give up", logs(task));
+                fault(
+                        FindingCode.PROXY_BACKEND_NO_RESPONSE,
+                        "does not respond to the HTTPS proxy on " + port + " before its clients give up",
+                        logs(task));
             case INVALID_RESPONSE ->
                 fault(
+                        FindingCode.PROXY_BACKEND_INVALID_RESPONSE,
                         "sends the HTTPS proxy no HTTP response on " + port + ", which may speak TLS",
                         label(task, number, sockets),
                         logs(task));
             case TLS ->
                 fault(
+                        FindingCode.PROXY_BACKEND_EXPECTS_TLS,
                         "expects TLS on " + port + ", where the HTTPS proxy sends plain HTTP",
                         label(task, number, sockets),
                         new Hint("or let the proxy use HTTPS, with the label " + SkepLabel.PROXY_TLS.key(), ""));
             case ERROR_STATUS ->
                 fault(
+                        FindingCode.PROXY_BACKEND_ERROR_STATUS,
                         "responds to all of the HTTPS proxy's requests on " + port + " with " + failure.getStatus(),
                         logs(task));
             case UNKNOWN, UNRECOGNIZED -> null;
         };
     }
 
-    private static Fault fault(String message, Hint... hints) {
-        return new Fault(STEP, message, List.of(hints));
+    private static Finding fault(FindingCode code, String message, Hint... hints) {
+        return Finding.of(code, message, hints).withKey(STEP);
     }
 
     private static Hint bind(int port) {

@@ -1,12 +1,12 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -64,8 +64,8 @@ public final class ProxyStatus {
     }
 
     /** Returns the routed services with unreachable tasks. {@code skep status} has them from {@link ClusterStatus}. */
-    public List<StatusFinding> failingBackends() {
-        List<StatusFinding> findings = new ArrayList<>();
+    public List<Finding> failingBackends() {
+        List<Finding> findings = new ArrayList<>();
         for (String id :
                 routes().stream().map(ProxyRoute::getServiceId).distinct().toList()) {
             Service service = state.services().get(id);
@@ -74,7 +74,8 @@ public final class ProxyStatus {
                     : ServiceHealth.of(state, service, now).outages();
             if (service != null && !outages.isEmpty()) {
                 findings.add(warning(
-                        Subject.of(service),
+                        FindingCode.PROXY_BACKEND_FAILING,
+                        FindingSubjects.of(service),
                         DisplayFormat.name(outages.getFirst().task()) + " "
                                 + outages.getFirst().faults().getFirst().message(),
                         new Hint(
@@ -110,11 +111,11 @@ public final class ProxyStatus {
                 .count();
     }
 
-    public List<StatusFinding> findings() {
+    public List<Finding> findings() {
         if (!settings.getEnabled()) {
             return List.of();
         }
-        List<StatusFinding> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         for (Service service : visible.services().values()) {
             if (ProxyResolver.isInactive(service.getSpec())) {
                 findings.add(inactive(service));
@@ -123,7 +124,8 @@ public final class ProxyStatus {
             int port = ProxyResolver.publishedProxyPort(settings, service);
             if (port != 0) {
                 findings.add(warning(
-                                Subject.of(service),
+                                FindingCode.PROXY_PORT_PUBLISHED,
+                                FindingSubjects.of(service),
                                 "it publishes port " + port + ", which the HTTPS proxy needs",
                                 new Hint("publish another port", ""))
                         .withKey("port"));
@@ -132,6 +134,7 @@ public final class ProxyStatus {
         for (RouteTable.Conflict conflict : table.conflicts()) {
             if (isVisible(conflict.route())) {
                 findings.add(warning(
+                                FindingCode.PROXY_ROUTE_CONFLICT,
                                 subject(conflict.route()),
                                 url(conflict.route()) + " is already in use by " + owner(conflict.winner()),
                                 new Hint("choose another name in the label " + SkepLabel.PROXY_HOST.key(), ""))
@@ -139,24 +142,15 @@ public final class ProxyStatus {
             }
         }
         for (ProxyRoute route : routes()) {
-            CertificateFindings.Report certificate = certificate(route);
-            if (!certificate.problem().isEmpty()) {
-                findings.add(new StatusFinding(
-                                Severity.WARNING,
-                                Category.CERTIFICATE,
-                                subject(route),
-                                route.getHost() + ": " + certificate.problem(),
-                                List.of(),
-                                certificate.hints())
-                        .withKey(route.getHost()));
-            }
+            certificate(route).findingFor(subject(route), route.getHost()).ifPresent(findings::add);
         }
         findings.addAll(certificates.withoutRoutes(visible));
         for (Node node : visible.nodes().values()) {
             String domain = ProxyCommands.lanDomain(node);
             if (!domain.isEmpty() && !domain.equals(settings.getLanDomain())) {
                 findings.add(warning(
-                        Subject.of(node),
+                        FindingCode.PROXY_LAN_DOMAIN_DIFFERS,
+                        FindingSubjects.of(node),
                         "its LAN domain is " + domain + ", but the proxy's is " + settings.getLanDomain()
                                 + ", so new names under " + domain + " are not limited to LAN clients",
                         new Hint(
@@ -167,20 +161,24 @@ public final class ProxyStatus {
         return findings;
     }
 
-    private StatusFinding inactive(Service service) {
+    private Finding inactive(Service service) {
         String noRoute = "it has no HTTPS route: ";
         String accept = "skep proxy up --accept " + ShellWords.quote(DisplayFormat.serviceName(service));
         try {
             List<String> hosts = ProxyRules.hosts(ProxyResolver.accepted(state, table, service));
             return warning(
-                    Subject.of(service),
+                    FindingCode.PROXY_ROUTE_NOT_ACCEPTED,
+                    FindingSubjects.of(service),
                     noRoute + "it requested " + String.join(", ", hosts) + " while the proxy was off",
                     new Hint("check the names, and accept them", accept));
         } catch (CommandException e) {
             // The text of a conflict names the other service, which may be hidden from the caller.
             String reason = e.code() == Code.ALREADY_EXISTS ? "one of its names is already in use" : e.text();
             return warning(
-                    Subject.of(service), noRoute + reason, new Hint("correct its labels, and accept them", accept));
+                    FindingCode.PROXY_ROUTE_INVALID,
+                    FindingSubjects.of(service),
+                    noRoute + reason,
+                    new Hint("correct its labels, and accept them", accept));
         }
     }
 
@@ -194,8 +192,8 @@ public final class ProxyStatus {
                 : new Subject("service", route.getServiceId(), route.getServiceName());
     }
 
-    private static StatusFinding warning(Subject subject, String message, Hint hint) {
-        return new StatusFinding(Severity.WARNING, Category.PROXY, subject, message, hint);
+    private static Finding warning(FindingCode code, Subject subject, String message, Hint hint) {
+        return new Finding(code, Severity.WARNING, subject, message, hint);
     }
 
     /** Adds the routes of a service that has the host label, and their problems. */
@@ -204,11 +202,14 @@ public final class ProxyStatus {
         if (!settings.getEnabled()) {
             collector.add(
                     name,
-                    Diagnosis.of("it has no HTTPS route: the proxy is off", new Hint("start it", "skep proxy up")));
+                    Finding.of(
+                            FindingCode.PROXY_OFF,
+                            "it has no HTTPS route: the proxy is off",
+                            new Hint("start it", "skep proxy up")));
         }
-        for (StatusFinding finding : findings()) {
+        for (Finding finding : findings()) {
             if (finding.subject().id().equals(service.getId())) {
-                collector.add(name, new Diagnosis(finding.message(), List.of(), finding.hints()));
+                collector.add(name, finding);
             }
         }
         String failing = explainBackend(service, collector) ? ", but requests fail" : "";
@@ -216,9 +217,12 @@ public final class ProxyStatus {
             if (route.getServiceId().equals(service.getId())) {
                 collector.add(
                         url(route),
-                        Diagnosis.of("routed to port " + route.getPort() + " for "
-                                + (route.getLanOnly() ? "LAN" : "all") + " clients" + failing + "; certificate: "
-                                + certificate(route).summary()));
+                        Finding.of(
+                                FindingCode.PROXY_ROUTED,
+                                "routed to port " + route.getPort() + " for "
+                                        + (route.getLanOnly() ? "LAN" : "all") + " clients" + failing
+                                        + "; certificate: "
+                                        + certificate(route).summary()));
             }
         }
     }
@@ -237,10 +241,10 @@ public final class ProxyStatus {
                 TaskSockets sockets = TaskSockets.of(task);
                 collector.add(
                         DisplayFormat.name(task),
-                        new Diagnosis(
+                        Finding.of(
+                                FindingCode.PROXY_BACKEND_STARTING,
                                 "may still be starting: it " + symptom.fault().message()
                                         + (sockets == null ? "" : "; it " + sockets.describe()),
-                                List.of(),
                                 symptom.fault().hints()));
             }
             failing += symptom != null || (outage != null && !outage.partial()) ? 1 : 0;

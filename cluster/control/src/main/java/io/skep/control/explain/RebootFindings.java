@@ -1,10 +1,12 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
@@ -17,11 +19,12 @@ import java.util.List;
 public final class RebootFindings {
     private RebootFindings() {}
 
-    public static List<StatusFinding> of(ClusterState state) {
-        List<StatusFinding> findings = new ArrayList<>();
+    public static List<Finding> of(ClusterState state) {
+        List<Finding> findings = new ArrayList<>();
         Cluster cluster = state.cluster();
         if (cluster != null && cluster.getSpec().getAnnotations().containsLabels(SkepLabel.CLUSTER_REBOOT.key())) {
             findings.add(notice(
+                            FindingCode.REBOOT_IN_PROGRESS,
                             Subject.CLUSTER,
                             "a reboot of the hosts is in progress",
                             "if it was interrupted, finish it\nskep cluster reboot")
@@ -31,7 +34,8 @@ public final class RebootFindings {
             String reason = node.getDescription().getRebootReason();
             if (!reason.isEmpty() && node.getStatus().getState() == NodeStatus.State.READY) {
                 findings.add(notice(
-                        Subject.of(node),
+                        FindingCode.REBOOT_DUE,
+                        FindingSubjects.of(node),
                         "a reboot is due: " + reason,
                         "reboot it; without a name, all hosts reboot in turn\nskep cluster reboot "
                                 + ShellWords.quote(DisplayFormat.name(node))));
@@ -40,9 +44,7 @@ public final class RebootFindings {
         return findings;
     }
 
-    private static StatusFinding notice(Subject subject, String message, String fix) {
-        return new StatusFinding(
-                        Severity.NOTICE, Category.CONDITION, subject, message, List.of(), StatusFinding.hints(fix))
-                .withKey("reboot");
+    private static Finding notice(FindingCode code, Subject subject, String message, String fix) {
+        return new Finding(code, Severity.NOTICE, subject, message, List.of(), Hint.ofFix(fix)).withKey("reboot");
     }
 }

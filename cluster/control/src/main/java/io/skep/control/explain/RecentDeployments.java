@@ -1,10 +1,11 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Category;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.HumanDuration;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.update.KeptCopies;
@@ -31,7 +32,7 @@ public final class RecentDeployments {
     private final ClusterState state;
     private final ClusterState visible;
     private final Instant now;
-    private final Map<String, Optional<Diagnosis>> byStack = new HashMap<>();
+    private final Map<String, Optional<Finding>> byStack = new HashMap<>();
 
     /** @param visible the caller's view, which decides whether a deployment is named */
     public RecentDeployments(ClusterState state, ClusterState visible, Instant now) {
@@ -41,27 +42,21 @@ public final class RecentDeployments {
     }
 
     /** Returns a finding with its stack's recent deployment. A notice reports no fault, and stays as it is. */
-    public StatusFinding addTo(StatusFinding finding) {
+    public Finding addTo(Finding finding) {
         // The findings of this category are about a deployment already.
-        Optional<Diagnosis> recent = finding.severity() == Severity.NOTICE || finding.category() == Category.STACK
+        Optional<Finding> recent = finding.severity() == Severity.NOTICE || finding.category() == Category.STACK
                 ? Optional.empty()
                 : of(stackOf(finding.subject()));
-        return recent.map(deployment -> new StatusFinding(
-                        finding.severity(),
-                        finding.category(),
-                        finding.subject(),
-                        finding.message(),
-                        // First, because a notification cuts long details.
-                        Stream.concat(Stream.of(deployment.text()), finding.details().stream())
-                                .toList(),
-                        Stream.concat(finding.hints().stream(), deployment.hints().stream())
-                                .toList(),
-                        finding.key(),
-                        finding.isSilent()))
+        // The detail comes first, because a notification cuts long details.
+        return recent.map(deployment -> finding.withDetails(
+                                Stream.concat(Stream.of(deployment.message()), finding.details().stream())
+                                        .toList())
+                        .withHints(Stream.concat(finding.hints().stream(), deployment.hints().stream())
+                                .toList()))
                 .orElse(finding);
     }
 
-    private String stackOf(StatusFinding.Subject subject) {
+    private String stackOf(Finding.Subject subject) {
         Service service = subject.type().equals("service") ? state.services().get(subject.id()) : null;
         VolumeRecord volume = subject.type().equals("volume") ? state.volumes().get(subject.id()) : null;
         if (service != null) {
@@ -70,13 +65,13 @@ public final class RecentDeployments {
         return volume != null ? volume.getStack() : subject.type().equals("stack") ? subject.name() : "";
     }
 
-    Optional<Diagnosis> of(String stack) {
+    Optional<Finding> of(String stack) {
         return stack.isEmpty() || state.stackUpdates().size() == 0
                 ? Optional.empty()
                 : byStack.computeIfAbsent(stack, this::find);
     }
 
-    private Optional<Diagnosis> find(String stack) {
+    private Optional<Finding> find(String stack) {
         StackHistory history = new StackHistory(state, stack);
         List<StackUpdate> recent = history.entries().stream()
                 .filter(update -> (update.getAppliedCount() > 0 || StackHistory.tookEffect(update))
@@ -95,7 +90,7 @@ public final class RecentDeployments {
             List<Hint> cancel = last.getFirst()
                     ? List.of()
                     : List.of(new Hint("undo deployment " + last.getNumber(), UpdateText.rollbackCommand(last)));
-            return Optional.of(new Diagnosis(name(last) + " is in progress", List.of(), cancel));
+            return Optional.of(Finding.of(FindingCode.DEPLOYMENT_IN_PROGRESS, name(last) + " is in progress", cancel));
         }
         Optional<StackUpdate> current =
                 recent.reversed().stream().filter(StackHistory::tookEffect).findFirst();
@@ -104,8 +99,10 @@ public final class RecentDeployments {
                 .map(this::describe)
                 .reduce((later, earlier) -> later + "; " + earlier)
                 .orElseThrow();
-        return Optional.of(new Diagnosis(
-                text, List.of(), current.map(update -> undo(history, update)).orElse(List.of())));
+        return Optional.of(Finding.of(
+                FindingCode.DEPLOYMENT_RECENT,
+                text,
+                current.map(update -> undo(history, update)).orElse(List.of())));
     }
 
     /** A stack that was removed and created again owes nothing to its earlier deployments. */

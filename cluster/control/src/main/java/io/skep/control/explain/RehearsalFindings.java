@@ -1,9 +1,10 @@
 package io.skep.control.explain;
 
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.control.model.Rehearsal;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -16,7 +17,7 @@ public final class RehearsalFindings {
 
     private RehearsalFindings() {}
 
-    public static List<StatusFinding> of(ClusterState state, ClusterState visible) {
+    public static List<Finding> of(ClusterState state, ClusterState visible) {
         if (!Rehearsal.isActive(state)) {
             return List.of();
         }
@@ -35,9 +36,9 @@ public final class RehearsalFindings {
                 .limit(SERVICES_MAX)
                 .forEach(name -> details.add("service " + name
                         + " stays pending, because it would use the real cluster's storage or address"));
-        return List.of(new StatusFinding(
+        return List.of(new Finding(
+                        FindingCode.RESTORE_REHEARSAL,
                         Severity.WARNING,
-                        Category.SWARM,
                         Subject.CLUSTER,
                         "this cluster is a rehearsal of a restore",
                         details,

@@ -1,10 +1,11 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.volume.ReplicaStatus;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
@@ -25,8 +26,8 @@ public final class ReplicaFindings {
      *
      * @param visible the caller's view of the state
      */
-    public static List<StatusFinding> of(ClusterState state, ClusterState visible) {
-        List<StatusFinding> findings = new ArrayList<>();
+    public static List<Finding> of(ClusterState state, ClusterState visible) {
+        List<Finding> findings = new ArrayList<>();
         for (VolumeRecord volume : visible.volumes().values()) {
             if (volume.hasReplication()) {
                 addRisk(state, volume, findings);
@@ -36,7 +37,7 @@ public final class ReplicaFindings {
         return findings;
     }
 
-    private static void addRisk(ClusterState state, VolumeRecord volume, List<StatusFinding> findings) {
+    private static void addRisk(ClusterState state, VolumeRecord volume, List<Finding> findings) {
         VolumeReplication replication = volume.getReplication();
         ReplicaPair pair = replication.getPair();
         String status = ReplicaStatus.describe(state, volume);
@@ -44,6 +45,7 @@ public final class ReplicaFindings {
         String obstacle = ReplicaStatus.failoverObstacle(state, volume);
         if (!replication.getError().isEmpty()) {
             findings.add(finding(
+                    FindingCode.REPLICATION_CHANGE_FAILED,
                     Severity.WARNING,
                     volume,
                     (replication.getWanted() ? "is not replicated: " : "is still replicated: ")
@@ -55,15 +57,17 @@ public final class ReplicaFindings {
             return;
         } else if (!Replicas.isInSync(volume) || pair.getPrimaryOutdated()) {
             findings.add(finding(
+                    FindingCode.REPLICATION_OUT_OF_SYNC,
                     Severity.WARNING,
                     volume,
                     "has only one current copy: " + status,
                     new Hint("until the standby is in sync, the volume would not survive its node", "skep volume ls")));
         } else if (!pair.getPrimaryError().isEmpty() || !pair.getStandbyError().isEmpty()) {
-            findings.add(finding(Severity.WARNING, volume, status));
+            findings.add(finding(FindingCode.REPLICATION_ERROR, Severity.WARNING, volume, status));
         } else if (!obstacle.isEmpty() && !VolumeRecords.isReserved(volume)) {
             // A cluster that is too small for a failover is no fault.
             findings.add(finding(
+                    FindingCode.REPLICATION_NO_FAILOVER,
                     pair.getManual() || pair.getObstacle().isEmpty() ? Severity.NOTICE : Severity.WARNING,
                     volume,
                     "would not fail over by itself: " + obstacle,
@@ -71,9 +75,10 @@ public final class ReplicaFindings {
         }
     }
 
-    private static StatusFinding kept(ClusterState state, VolumeRecord volume, RetiredReplica replica) {
+    private static Finding kept(ClusterState state, VolumeRecord volume, RetiredReplica replica) {
         String node = VolumeRecords.nodeName(state, replica.getNodeId());
         return finding(
+                        FindingCode.REPLICA_UNUSED,
                         Severity.NOTICE,
                         volume,
                         "node " + node + " keeps an earlier replica, which no task uses",
@@ -83,13 +88,9 @@ public final class ReplicaFindings {
                 .withKey("replica " + replica.getNodeId());
     }
 
-    private static StatusFinding finding(Severity severity, VolumeRecord volume, String message, Hint... hints) {
-        return new StatusFinding(
-                        severity,
-                        Category.DATA,
-                        new Subject("volume", volume.getName(), volume.getName()),
-                        message,
-                        hints)
+    private static Finding finding(
+            FindingCode code, Severity severity, VolumeRecord volume, String message, Hint... hints) {
+        return new Finding(code, severity, new Subject("volume", volume.getName(), volume.getName()), message, hints)
                 .withKey("replication");
     }
 }

@@ -1,10 +1,11 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.HumanDuration;
 import io.skep.common.Times;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.HandledTimes;
 import io.skep.control.job.JobSchedule;
 import io.skep.control.job.Timetable;
@@ -56,7 +57,10 @@ final class ScheduleExplainer {
         JobSchedule schedule = JobSchedule.of(service);
         if (schedule == null) {
             if (!service.hasSchedule() && service.getSpec().getAnnotations().containsLabels(SkepLabel.SCHEDULE.key())) {
-                findings.add(name, StartExplainer.storedEarlier(SkepLabel.SCHEDULE.key(), name));
+                findings.add(
+                        name,
+                        StartExplainer.storedEarlier(
+                                FindingCode.SCHEDULE_LABEL_INACTIVE, SkepLabel.SCHEDULE.key(), name));
             }
             return;
         }
@@ -66,7 +70,8 @@ final class ScheduleExplainer {
                         .contains(cron.next(now.plusSeconds(1)))) {
             findings.add(
                     name,
-                    Diagnosis.of(
+                    Finding.of(
+                            FindingCode.JOB_TIME_ALREADY_FIRED,
                             "its next scheduled time has already fired, because a manager's clock is or was wrong",
                             new Hint("check the clocks of the managers", "timedatectl")));
         }
@@ -81,18 +86,26 @@ final class ScheduleExplainer {
                 "set how long a run may take",
                 "skep service update --label-add " + SkepLabel.SCHEDULE_TIMEOUT.key() + "=DURATION " + name);
         if (run.getState() == JobRun.State.TIMED_OUT) {
-            findings.add(name, Diagnosis.of("its last run was stopped: " + run.getError(), logs, timeout));
+            findings.add(
+                    name,
+                    Finding.of(
+                            FindingCode.JOB_RUN_TIMED_OUT,
+                            "its last run was stopped: " + run.getError(),
+                            logs,
+                            timeout));
         } else if (run.getState() == JobRun.State.FAILED) {
             findings.add(
                     name,
-                    Diagnosis.of(
+                    Finding.of(
+                            FindingCode.JOB_RUN_FAILED,
                             "its last run failed: " + run.getError(),
                             logs,
                             new Hint("run it again now", "skep job run " + name)));
         } else if (run.getState() == JobRun.State.RUNNING && run.getSkipped() > 0) {
             findings.add(
                     name,
-                    Diagnosis.of(
+                    Finding.of(
+                            FindingCode.JOB_RUNS_SKIPPED,
                             "scheduled times skipped because this run is still in progress: " + run.getSkipped(),
                             logs,
                             timeout));

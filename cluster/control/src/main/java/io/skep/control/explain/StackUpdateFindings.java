@@ -1,5 +1,8 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.update.UpdateText;
@@ -24,7 +27,7 @@ public final class StackUpdateFindings {
 
     private StackUpdateFindings() {}
 
-    public static List<StatusFinding> of(ClusterState state, Instant now) {
+    public static List<Finding> of(ClusterState state, Instant now) {
         Map<String, StackUpdate> latest = new TreeMap<>();
         for (StackUpdate update : state.stackUpdates().values()) {
             latest.merge(
@@ -40,18 +43,18 @@ public final class StackUpdateFindings {
      * Returns whether a finding is about a service that a safe update has stopped or is starting, so that the finding
      * about the update says all. A service that was unhealthy before is not explained by it.
      */
-    public static boolean explains(ClusterState state, StatusFinding finding) {
+    public static boolean explains(ClusterState state, Finding finding) {
         Service service = state.services().get(finding.subject().id());
         StackUpdate update = service == null ? null : StackUpdates.activeSafe(state, service);
         String name = finding.subject().name();
         return update != null
-                && finding.category() == StatusFinding.Category.SERVICE
+                && finding.category() == Finding.Category.SERVICE
                 && update.getPhaseValue() > Phase.PREPARING_VALUE
                 && (update.getProtectsData() || update.getAppliedList().contains(name))
                 && !update.getUnhealthyBeforeList().contains(name);
     }
 
-    private static @Nullable StatusFinding of(ClusterState state, StackUpdate update, Instant now) {
+    private static @Nullable Finding of(ClusterState state, StackUpdate update, Instant now) {
         // The findings about its services describe a plain deployment, until a rollback hides what went wrong.
         if (update.getRequest().getPlain() && update.getPhase() != Phase.ROLLED_BACK) {
             return null;
@@ -64,7 +67,13 @@ public final class StackUpdateFindings {
                     && since.plus(FAILURE_SHOWN_FOR).isAfter(now)
                     && !StackUpdates.services(state, update.getStack()).isEmpty();
             return shown
-                    ? finding(state, update, StatusFinding.Severity.NOTICE, status, UpdateText.fix(state, update))
+                    ? finding(
+                                    FindingCode.DEPLOYMENT_FAILED,
+                                    state,
+                                    update,
+                                    Finding.Severity.NOTICE,
+                                    status,
+                                    UpdateText.fix(state, update))
                             .silent()
                     : null;
         }
@@ -73,26 +82,38 @@ public final class StackUpdateFindings {
                 && (since.plus(RESTORE_EXPECTED_MAX).isBefore(now)
                         || !UpdateText.nodeProblems(state, update).isEmpty())) {
             return finding(
+                            FindingCode.DEPLOYMENT_RESTORE_STUCK,
                             state,
                             update,
-                            StatusFinding.Severity.CRITICAL,
+                            Finding.Severity.CRITICAL,
                             "the stack is stopped until its data can be restored",
                             "repair the node, or give up the restore and start the stack as it is\n"
                                     + UpdateText.rollbackCommand(update) + " --abandon")
                     .withKey("restore");
         }
-        return finding(state, update, StatusFinding.Severity.NOTICE, UpdateText.subject(update) + " is " + status, "")
+        return finding(
+                        FindingCode.DEPLOYMENT_IN_PROGRESS,
+                        state,
+                        update,
+                        Finding.Severity.NOTICE,
+                        UpdateText.subject(update) + " is " + status,
+                        "")
                 .silent();
     }
 
-    private static StatusFinding finding(
-            ClusterState state, StackUpdate update, StatusFinding.Severity severity, String message, String fix) {
-        return new StatusFinding(
+    private static Finding finding(
+            FindingCode code,
+            ClusterState state,
+            StackUpdate update,
+            Finding.Severity severity,
+            String message,
+            String fix) {
+        return new Finding(
+                code,
                 severity,
-                StatusFinding.Category.STACK,
-                StatusFinding.Subject.stack(update.getStack()),
+                Finding.Subject.stack(update.getStack()),
                 message,
                 UpdateText.details(state, update),
-                StatusFinding.hints(fix));
+                Hint.ofFix(fix));
     }
 }

@@ -1,5 +1,8 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.EditDistance;
 import io.skep.common.HumanDuration;
 import io.skep.common.label.SkepLabel;
@@ -7,8 +10,6 @@ import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyCheck.Obstacle;
 import io.skep.control.dependency.DependencyGraph;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.TaskStates;
@@ -35,7 +36,7 @@ final class StartExplainer {
 
     /** Returns which dependency a held task waits for, or null if it waits for none. */
     @Nullable
-    Diagnosis pending(Service service, Task task) {
+    Finding pending(Service service, Task task) {
         String status = task.getStatus().getErr();
         if (status.isEmpty()) {
             return null;
@@ -47,13 +48,13 @@ final class StartExplainer {
                 return unmet(service, dependency, trusting);
             }
             if (status.equals(new Obstacle(dependency, true).text())) {
-                return Diagnosis.of("pending: " + status + ", which has completed" + bound());
+                return Finding.of(FindingCode.TASK_WAITING, "pending: " + status + ", which has completed" + bound());
             }
         }
-        return Diagnosis.of("pending: " + status);
+        return Finding.of(FindingCode.TASK_WAITING, "pending: " + status);
     }
 
-    private Diagnosis unmet(Service service, Dependency dependency, DependencyCheck trusting) {
+    private Finding unmet(Service service, Dependency dependency, DependencyCheck trusting) {
         String text = "pending: " + dependency.waitingText() + (dependency.required() ? "" : bound());
         Hint remove = new Hint(
                 "start it without its dependencies",
@@ -69,15 +70,17 @@ final class StartExplainer {
             String nearest = names.isEmpty()
                     ? ""
                     : " (the nearest is " + EditDistance.closest(dependency.service(), names.stream()) + ")";
-            return Diagnosis.of(
+            return Finding.of(
+                    FindingCode.TASK_WAITING,
                     text + ": no such service",
                     new Hint("create it, or correct the label; it takes full names, as in STACK_SERVICE" + nearest, ""),
                     remove);
         }
         if (trusting.isUp(other, dependency.condition())) {
-            return Diagnosis.of(text + ": its node has not confirmed yet that it still runs");
+            return Finding.of(FindingCode.TASK_WAITING, text + ": its node has not confirmed yet that it still runs");
         }
-        return Diagnosis.of(
+        return Finding.of(
+                FindingCode.TASK_WAITING,
                 text + cause(other, dependency),
                 new Hint("check that service", "skep why " + DisplayFormat.serviceName(other)),
                 remove);
@@ -116,19 +119,21 @@ final class StartExplainer {
         if (DependencyGraph.isCyclicSinceRollback(state, service, Dependency.of(service))) {
             findings.add(
                     name,
-                    Diagnosis.of(
+                    Finding.of(
+                            FindingCode.DEPENDENCY_CYCLE,
                             "a rollback closed a dependency cycle, so it does not wait for the services in that cycle"));
         } else if (!service.getOrdered()
                 && !service.getSpec()
                         .getAnnotations()
                         .getLabelsOrDefault(SkepLabel.DEPENDS_ON.key(), "")
                         .isBlank()) {
-            findings.add(name, storedEarlier(SkepLabel.DEPENDS_ON.key(), name));
+            findings.add(name, storedEarlier(FindingCode.DEPENDENCY_LABEL_INACTIVE, SkepLabel.DEPENDS_ON.key(), name));
         }
     }
 
-    static Diagnosis storedEarlier(String label, String service) {
-        return Diagnosis.of(
+    static Finding storedEarlier(FindingCode code, String label, String service) {
+        return Finding.of(
+                code,
                 "its label " + label + " is not in effect: an earlier version of Skep stored it",
                 new Hint(
                         "update the service, which applies the label if it is valid",

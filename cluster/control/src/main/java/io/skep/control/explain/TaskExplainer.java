@@ -1,12 +1,13 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ByteSizes;
 import io.skep.common.HumanDuration;
 import io.skep.common.ShellWords;
 import io.skep.common.TaskErrors;
 import io.skep.control.bind.BindSources;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
@@ -58,7 +59,7 @@ final class TaskExplainer {
     private final Scheduler scheduler;
     private final NetworkGroups networkGroups;
     /** Caches the diagnosis for tasks with equal filters, of which a service may have thousands. */
-    private final Map<NodeFilters, Diagnosis> placements = new LinkedHashMap<>();
+    private final Map<NodeFilters, Finding> placements = new LinkedHashMap<>();
 
     /** @param seen the caller's view; only its objects are named */
     TaskExplainer(
@@ -133,7 +134,7 @@ final class TaskExplainer {
     }
 
     /** Explains the status of a slot's newest task. */
-    Diagnosis explainCurrent(Service service, Task task) {
+    Finding explainCurrent(Service service, Task task) {
         TaskState reached = task.getStatus().getState();
         if (TaskStates.isTerminal(task)) {
             return explainTerminated(service, task);
@@ -151,32 +152,48 @@ final class TaskExplainer {
         }
         String doing = describeProgress(service, task);
         if (before != null && failed(before) && TaskStates.sameVersion(before, task)) {
-            return Diagnosis.of(
+            return Finding.of(
+                    FindingCode.TASK_RESTARTED,
                     failures(service, before) + "; the new task " + doing,
-                    failureHints(before).toArray(Hint[]::new));
+                    failureHints(before));
         }
         if (before != null && !before.getNodeId().equals(task.getNodeId()) && TaskStates.sameVersion(before, task)) {
             String moved = "rescheduled from " + nodeOf(before) + " to " + nodeOf(task) + " because the previous task "
                     + describeTermination(before, task);
-            return Diagnosis.of(
-                    isRunning(task) ? moved : moved + "; the new task " + doing, localVolumeHints(task, before));
+            return Finding.of(
+                    FindingCode.TASK_RESCHEDULED,
+                    isRunning(task) ? moved : moved + "; the new task " + doing,
+                    localVolumeHints(task, before));
         }
-        return Diagnosis.of(doing);
+        return Finding.of(progressCode(task), doing);
     }
 
-    private Diagnosis explainHeld(Service service, Task task, @Nullable Task before) {
-        Diagnosis byDependency = new StartExplainer(state, visible).pending(service, task);
+    private static FindingCode progressCode(Task task) {
+        if (task.getStatus().getState() == TaskState.RUNNING) {
+            return FindingCode.TASK_RUNNING;
+        }
+        if (!task.getStatus().getErr().isEmpty()) {
+            return FindingCode.TASK_WAITING;
+        }
+        return task.getDesiredState() == TaskState.READY ? FindingCode.TASK_START_DELAYED : FindingCode.TASK_STARTING;
+    }
+
+    private Finding explainHeld(Service service, Task task, @Nullable Task before) {
+        Finding byDependency = new StartExplainer(state, visible).pending(service, task);
         if (byDependency != null) {
             return byDependency;
         }
         if (before != null && failed(before) && TaskStates.sameVersion(before, task)) {
             Duration left = Duration.between(now, restarts.startAt(state, service, task));
-            return Diagnosis.of(
+            return Finding.of(
+                    FindingCode.TASK_RESTARTED,
                     failures(service, before) + "; the new task will start in " + HumanDuration.format(left)
                             + " (restart delay)",
-                    failureHints(before).toArray(Hint[]::new));
+                    failureHints(before));
         }
-        return Diagnosis.of("pending: waiting for the previous task to stop, or for the restart delay");
+        return Finding.of(
+                FindingCode.TASK_START_DELAYED,
+                "pending: waiting for the previous task to stop, or for the restart delay");
     }
 
     private String describeProgress(Service service, Task task) {
@@ -217,10 +234,12 @@ final class TaskExplainer {
 
     // ---- tasks without a node
 
-    private Diagnosis explainPending(Task task, @Nullable Task before) {
+    private Finding explainPending(Task task, @Nullable Task before) {
         if (task.getStatus().getState() != TaskState.PENDING) {
             String error = task.getStatus().getErr();
-            return Diagnosis.of("pending: waiting for network allocation" + (error.isEmpty() ? "" : ": " + error));
+            return Finding.of(
+                    FindingCode.TASK_WAITING,
+                    "pending: waiting for network allocation" + (error.isEmpty() ? "" : ": " + error));
         }
         VolumeObstacle obstacle = NetworkModes.sharesNamespace(state, task)
                         && VolumePlacement.of(state, task).obstacle() == null
@@ -230,30 +249,31 @@ final class TaskExplainer {
             obstacle = scheduler.bindObstacle(state, networkGroups, task);
         }
         if (obstacle != null) {
-            return Diagnosis.of(
+            return Finding.of(
+                    FindingCode.TASK_WAITING,
                     "pending: " + obstacle.cause(),
                     obstacle.choices().stream()
                             .map(choice -> new Hint(choice.text(), choice.command()))
                             .toArray(Hint[]::new));
         }
-        Diagnosis byVolume = new VolumeExplainer(state, visible, scheduler).pending(task);
+        Finding byVolume = new VolumeExplainer(state, visible, scheduler).pending(task);
         if (byVolume != null) {
             return byVolume;
         }
-        Diagnosis diagnosis = placement(task);
+        Finding diagnosis = placement(task);
         if (before == null || before.getNodeId().isEmpty()) {
             return diagnosis;
         }
         List<Hint> hints = new ArrayList<>(diagnosis.hints());
         hints.addAll(List.of(localVolumeHints(task, before)));
-        return new Diagnosis(diagnosis.text(), diagnosis.rejections(), hints);
+        return diagnosis.withHints(hints);
     }
 
     /** A node and the filters that rejected it. */
     private record RejectedNode(Node node, List<NodeFilter> by) {}
 
     /** Explains why no node can run the task. A preassigned task is checked only against its own node. */
-    private Diagnosis placement(Task task) {
+    private Finding placement(Task task) {
         return placements.computeIfAbsent(NodeFilters.of(task), filters -> {
             PlacementExplainer explainer = new PlacementExplainer(
                     state, visible, task.getServiceAnnotations().getName());
@@ -277,15 +297,17 @@ final class TaskExplainer {
             });
             if (!accepting.isEmpty()) {
                 String first = accepting.getFirst();
-                return Diagnosis.of(
+                return Finding.of(
+                        FindingCode.TASK_SCHEDULABLE,
                         "pending: about to be scheduled; " + (first.isEmpty() ? "a node" : first) + " can run it");
             }
             return turnedDown.isEmpty()
-                    ? Diagnosis.of("pending: no nodes to schedule it on")
-                    : new Diagnosis(
-                            "pending: no suitable node",
-                            FindingCollector.groupByReasons(names),
-                            hints(turnedDown, filters, task, explainer));
+                    ? Finding.of(FindingCode.TASK_WAITING, "pending: no nodes to schedule it on")
+                    : Finding.of(
+                                    FindingCode.TASK_WAITING,
+                                    "pending: no suitable node",
+                                    hints(turnedDown, filters, task, explainer))
+                            .withRejections(FindingCollector.groupByReasons(names));
         });
     }
 
@@ -308,16 +330,18 @@ final class TaskExplainer {
 
     // ---- terminated tasks
 
-    private Diagnosis explainTerminated(Service service, Task task) {
+    private Finding explainTerminated(Service service, Task task) {
         if (ComposeBehaviour.hasFinishedSetup(service, task)) {
-            return Diagnosis.of(
+            return Finding.of(
+                    FindingCode.TASK_COMPLETED,
                     "completed on " + nodeOf(task) + " " + age(task) + " ago, and runs again when it changes",
                     new Hint("to restart it whenever it exits, add restart: always to its Compose file", ""));
         }
         if (task.getStatus().getState() == TaskState.COMPLETE) {
             return TaskStates.isJob(service)
-                    ? Diagnosis.of("completed on " + nodeOf(task) + " " + age(task) + " ago")
-                    : Diagnosis.of(
+                    ? Finding.of(FindingCode.TASK_COMPLETED, "completed on " + nodeOf(task) + " " + age(task) + " ago")
+                    : Finding.of(
+                            FindingCode.TASK_EXITED,
                             "exited successfully " + age(task)
                                     + " ago and will not be restarted: its restart condition is " + condition(task),
                             new Hint(
@@ -326,11 +350,11 @@ final class TaskExplainer {
                                             + ShellWords.quote(DisplayFormat.serviceName(service))));
         }
         if (!failed(task)) {
-            return Diagnosis.of(describeTermination(task, null));
+            return Finding.of(FindingCode.TASK_STOPPED, describeTermination(task, null));
         }
         List<Hint> hints = new ArrayList<>(failureHints(task));
         if (restarts.mayRestart(state, service, task)) {
-            return new Diagnosis(failures(service, task), List.of(), hints);
+            return Finding.of(FindingCode.TASK_FAILED, failures(service, task), hints);
         }
         if (!cannotRunCommand(task) && !isForOtherPlatform(task)) {
             hints.add(
@@ -344,7 +368,8 @@ final class TaskExplainer {
                         && task.getSpec().getRestart().getCondition() != RestartCondition.NONE
                 ? "it reached its limit of " + task.getSpec().getRestart().getMaxAttempts() + " restart attempts"
                 : "its restart condition is " + condition(task);
-        return new Diagnosis(failures(service, task) + "; it will not be restarted: " + why, List.of(), hints);
+        return Finding.of(
+                FindingCode.TASK_NOT_RESTARTED, failures(service, task) + "; it will not be restarted: " + why, hints);
     }
 
     private static String condition(Task task) {

@@ -1,8 +1,9 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.TaskPorts;
 import io.skep.control.model.TaskSockets;
 import io.skep.control.model.TaskSockets.Binding;
@@ -29,20 +30,13 @@ import org.jspecify.annotations.Nullable;
  * Why clients cannot reach a running task, judged from the reports of its node and of the proxies. A port on which no
  * task of the slot has ever listened is no outage, because many services publish ports that they do not use.
  *
- * @param faults the first broken step comes first
+ * @param faults the first broken step comes first. Each message is a clause without a subject, and each key is the
+ *     step's name in metrics
  * @param partial whether only some of its ports are closed
  */
-public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
+public record TaskOutage(Task task, List<Finding> faults, boolean partial) {
     private static final int DESCRIBED_MAX = 3;
     private static final String LISTEN = "listen";
-
-    /**
-     * One broken step.
-     *
-     * @param step its name in metrics
-     * @param message a clause without a subject
-     */
-    public record Fault(String step, String message, List<Hint> hints) {}
 
     /**
      * Returns null if nothing is known to be broken.
@@ -50,7 +44,7 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
      * @param proxy of the task's service
      */
     static @Nullable TaskOutage of(ClusterState state, Task task, ProxyFaults proxy, Instant now) {
-        List<Fault> faults = new ArrayList<>();
+        List<Finding> faults = new ArrayList<>();
         task.getStatus().getContainer().getReachability().getBrokenList().forEach(step -> faults.add(fault(step)));
         addUnannounced(state, task, faults);
         boolean cutOff = !faults.isEmpty();
@@ -60,7 +54,7 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
         }
         // The proxy sees the effects of the other faults too.
         String proxyPort = "port " + proxy.failingPort(task) + "/tcp";
-        Fault atProxy =
+        Finding atProxy =
                 cutOff || faults.stream().anyMatch(fault -> fault.message().contains(proxyPort))
                         ? null
                         : proxy.of(task);
@@ -81,7 +75,7 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
     }
 
     /** The leader checks the announcements of nodes that send no reports. */
-    private static void addUnannounced(ClusterState state, Task task, List<Fault> faults) {
+    private static void addUnannounced(ClusterState state, Task task, List<Finding> faults) {
         Node node = state.nodes().get(task.getNodeId());
         if (node == null) {
             return;
@@ -90,7 +84,8 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
             Network network =
                     entry.getTaskId().equals(task.getId()) ? state.networks().get(entry.getNetworkId()) : null;
             if (network != null) {
-                faults.add(new Fault(
+                faults.add(fault(
+                        FindingCode.TASK_NAME_UNRESOLVED,
                         "name",
                         "is not announced on network "
                                 + network.getSpec().getAnnotations().getName() + ", so "
@@ -102,12 +97,23 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
         }
     }
 
-    private static Fault fault(BrokenStep step) {
-        return new Fault(
-                step.getStep().name().toLowerCase(Locale.ROOT), step.getMessage(), StatusFinding.hints(step.getFix()));
+    private static Finding fault(FindingCode code, String step, String message, List<Hint> hints) {
+        return Finding.of(code, message, hints).withKey(step);
     }
 
-    private static void addPorts(Task task, TaskSockets sockets, Duration age, List<Fault> faults) {
+    private static Finding fault(BrokenStep step) {
+        FindingCode code = switch (step.getStep()) {
+            case PROCESS -> FindingCode.TASK_FROZEN;
+            case INTERFACE -> FindingCode.TASK_INTERFACE_MISSING;
+            case NAME -> FindingCode.TASK_NAME_UNRESOLVED;
+            case PORT -> FindingCode.TASK_PORT_UNROUTED;
+            case UNKNOWN, UNRECOGNIZED -> FindingCode.TASK_UNREACHABLE;
+        };
+        return fault(
+                code, step.getStep().name().toLowerCase(Locale.ROOT), step.getMessage(), Hint.ofFix(step.getFix()));
+    }
+
+    private static void addPorts(Task task, TaskSockets sockets, Duration age, List<Finding> faults) {
         List<ClosedPort> closed =
                 task.getStatus().getContainer().getReachability().getClosedList();
         int lastStartup =
@@ -117,7 +123,8 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
         Set<Integer> loopback = TaskPorts.published(task, PortConfig.Protocol.TCP);
         loopback.removeIf(port -> !started || sockets.binding(port) != Binding.LOOPBACK);
         for (int port : loopback) {
-            faults.add(new Fault(
+            faults.add(fault(
+                    FindingCode.TASK_PORT_LOOPBACK,
                     LISTEN,
                     "has its published port " + port + "/tcp open only on loopback",
                     List.of(new Hint("configure the application to listen on 0.0.0.0:" + port, ""))));
@@ -128,7 +135,8 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
             boolean needed = served.contains(port.getPort())
                     || (sockets.reachable().isEmpty() && port.getPort() < TaskPorts.EPHEMERAL_MIN);
             if (needed && (started || !port.getInherited()) && !loopback.contains(port.getPort())) {
-                faults.add(new Fault(
+                faults.add(fault(
+                        FindingCode.TASK_PORT_CLOSED,
                         LISTEN,
                         port.getInherited()
                                 ? "has not opened port " + port.getPort() + "/tcp, on which an earlier task listened"
@@ -139,12 +147,12 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
     }
 
     /** @param node the name of the task's node, as the caller may know it */
-    Diagnosis diagnosis(String node) {
+    Finding diagnosis(String node) {
         TaskSockets sockets = TaskSockets.of(task);
         int more = faults.size() - DESCRIBED_MAX;
         String text = faults.stream()
                 .limit(DESCRIBED_MAX)
-                .map(Fault::message)
+                .map(Finding::message)
                 .collect(Collectors.joining(
                         ", and ", "runs on " + node + ", but ", more > 0 ? " (" + more + " more)" : ""));
         List<Hint> hints = new ArrayList<>();
@@ -156,11 +164,12 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
         hints.add(new Hint(
                 "replace the service's tasks",
                 "skep restart " + ShellWords.quote(task.getServiceAnnotations().getName())));
-        return new Diagnosis(sockets == null ? text : text + "; it " + sockets.describe(), List.of(), hints);
+        return Finding.of(
+                faults.getFirst().code(), sockets == null ? text : text + "; it " + sockets.describe(), hints);
     }
 
     /** Returns a remark for {@code skep why} if a task listens, but on none of its published ports. */
-    static Optional<Diagnosis> unusedPorts(Task task) {
+    static Optional<Finding> unusedPorts(Task task) {
         TaskSockets sockets = TaskSockets.of(task);
         Set<Integer> published = TaskPorts.published(task, PortConfig.Protocol.TCP);
         if (sockets == null
@@ -169,6 +178,7 @@ public record TaskOutage(Task task, List<Fault> faults, boolean partial) {
                 || published.stream().anyMatch(port -> sockets.binding(port) == Binding.REACHABLE)) {
             return Optional.empty();
         }
-        return Optional.of(Diagnosis.of(sockets.describe() + ", but no published port leads there"));
+        return Optional.of(Finding.of(
+                FindingCode.TASK_PORTS_UNPUBLISHED, sockets.describe() + ", but no published port leads there"));
     }
 }

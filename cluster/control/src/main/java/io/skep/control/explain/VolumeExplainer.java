@@ -1,8 +1,9 @@
 package io.skep.control.explain;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.control.data.DataPlacement;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.FindingCollector.Diagnosis;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.Scheduler;
@@ -40,7 +41,7 @@ final class VolumeExplainer {
 
     /** Returns why a task's volumes keep it pending, or null if they do not. */
     @Nullable
-    Diagnosis pending(Task task) {
+    Finding pending(Task task) {
         VolumeObstacle byData = DataPlacement.mayApply(state, task)
                 ? scheduler.bindObstacle(state, new NetworkGroups(state), task)
                 : null;
@@ -59,7 +60,7 @@ final class VolumeExplainer {
     }
 
     /** First suggests adopting the copy on a host that left and rejoined under a new node ID. */
-    private Diagnosis withRejoinedOwners(Diagnosis diagnosis, VolumePlacement volumes) {
+    private Finding withRejoinedOwners(Finding diagnosis, VolumePlacement volumes) {
         List<Hint> hints = new ArrayList<>();
         for (VolumeRecord volume : volumes.volumes()) {
             if (volume.getKind() != VolumeRecord.Kind.PINNED
@@ -80,14 +81,14 @@ final class VolumeExplainer {
         diagnosis.hints().stream()
                 .filter(hint -> !rejoined || !hint.command().startsWith("skep volume adopt "))
                 .forEach(hints::add);
-        return new Diagnosis(diagnosis.text(), diagnosis.rejections(), hints);
+        return diagnosis.withHints(hints);
     }
 
     private static boolean isReady(@Nullable Node node) {
         return node != null && node.getStatus().getState() == NodeStatus.State.READY;
     }
 
-    private Diagnosis onOwner(Task task, VolumePlacement volumes) {
+    private Finding onOwner(Task task, VolumePlacement volumes) {
         PlacementExplainer placement = new PlacementExplainer(
                 state, visible, task.getServiceAnnotations().getName());
         List<String> reasons = new ArrayList<>();
@@ -96,11 +97,12 @@ final class VolumeExplainer {
                 volumes.ownerId(),
                 (load, filters, ofService) -> reasons.addAll(placement.reasons(load, filters, ofService)));
         return reasons.isEmpty()
-                ? Diagnosis.of("pending: about to be scheduled on the node that has its volume")
+                ? Finding.of(
+                        FindingCode.TASK_SCHEDULABLE, "pending: about to be scheduled on the node that has its volume")
                 : diagnosis(volumes.ownerRejected(String.join(", ", reasons)));
     }
 
-    private @Nullable Diagnosis withoutOwner(Task task, VolumePlacement volumes) {
+    private @Nullable Finding withoutOwner(Task task, VolumePlacement volumes) {
         List<String> suitable = new ArrayList<>();
         scheduler.forEachNode(task, (load, filters, ofService) -> {
             Node node = load.node();
@@ -118,10 +120,10 @@ final class VolumeExplainer {
         return exclusion == null ? null : diagnosis(exclusion);
     }
 
-    private static Diagnosis diagnosis(VolumeObstacle obstacle) {
-        return new Diagnosis(
+    private static Finding diagnosis(VolumeObstacle obstacle) {
+        return Finding.of(
+                FindingCode.TASK_WAITING,
                 "pending: " + obstacle.cause(),
-                List.of(),
                 obstacle.choices().stream()
                         .map(choice -> new Hint(choice.text(), choice.command()))
                         .toList());
@@ -135,17 +137,18 @@ final class VolumeExplainer {
                 .forEach(name -> {
                     VolumeRecord volume = visible.volumes().get(name);
                     if (volume != null && volume.getAmbiguous()) {
-                        findings.add("volume " + name, Diagnosis.of(VolumeWarnings.ambiguity(visible, volume)));
+                        findings.add(
+                                "volume " + name,
+                                Finding.of(FindingCode.VOLUME_AMBIGUOUS, VolumeWarnings.ambiguity(visible, volume)));
                     }
                 });
         Set<String> sources = new TreeSet<>();
         state.tasksOfService(service.getId())
                 .forEach(task -> DataMount.of(state, task).forEach(mount -> sources.add(mount.source())));
         for (String source : sources) {
-            for (StatusFinding finding : DataFindings.abandoned(visible, source)) {
+            for (Finding finding : DataFindings.abandoned(visible, source)) {
                 if (finding.subject().id().equals(service.getId())) {
-                    findings.add(
-                            DataRecords.title(source), new Diagnosis(finding.message(), List.of(), finding.hints()));
+                    findings.add(DataRecords.title(source), finding);
                 }
             }
         }
@@ -161,7 +164,10 @@ final class VolumeExplainer {
                 continue;
             }
             findings.add(
-                    "volume " + name, Diagnosis.of("pinned to this node, so new tasks that mount it stay pending"));
+                    "volume " + name,
+                    Finding.of(
+                            FindingCode.VOLUME_STRANDED,
+                            "pinned to this node, so new tasks that mount it stay pending"));
         }
     }
 

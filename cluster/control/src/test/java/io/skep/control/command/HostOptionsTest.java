@@ -2,11 +2,11 @@ package io.skep.control.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
-import io.skep.control.explain.Explanation;
 import io.skep.control.model.HostOptionLabel;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.store.FeatureLevel;
@@ -90,7 +90,7 @@ class HostOptionsTest {
         return running().getFirst().getSpec().getContainer().getHostOptions();
     }
 
-    private Explanation.Finding why() {
+    private Explanation.Entry why() {
         return new Explainer(cluster.state(), cluster.state(), cluster.world.now())
                 .explain(web())
                 .findings()

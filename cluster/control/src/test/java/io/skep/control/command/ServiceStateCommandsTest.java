@@ -2,10 +2,10 @@ package io.skep.control.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
 import io.skep.control.NetworkModeCluster;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.ClusterStatus;
-import io.skep.control.explain.StatusFinding;
 import io.skep.control.model.TaskStates;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeServiceState.Action;
@@ -46,7 +46,7 @@ class ServiceStateCommandsTest {
                 .toList();
     }
 
-    private List<StatusFinding> findings() {
+    private List<Finding> findings() {
         return new ClusterStatus(cluster.state(), cluster.state(), List.of(), cluster.world.now())
                 .findings().stream()
                         .filter(finding -> finding.subject()

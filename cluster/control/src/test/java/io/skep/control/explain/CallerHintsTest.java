@@ -2,10 +2,10 @@ package io.skep.control.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Hint;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;

@@ -3,12 +3,13 @@ package io.skep.control.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Category;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Hint;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
@@ -54,16 +55,16 @@ class ClusterStatusTest {
         cluster.runUntilIdle();
     }
 
-    private List<StatusFinding> findings(Instant now) {
+    private List<Finding> findings(Instant now) {
         return new ClusterStatus(cluster.state(), cluster.state(), members, now)
-                .findings().stream().sorted(StatusFinding.ORDER).toList();
+                .findings().stream().sorted(Finding.ORDER).toList();
     }
 
-    private List<StatusFinding> findings() {
+    private List<Finding> findings() {
         return findings(cluster.world.now());
     }
 
-    private StatusFinding onlyFinding() {
+    private Finding onlyFinding() {
         assertThat(findings()).hasSize(1);
         return findings().getFirst();
     }
@@ -86,7 +87,7 @@ class ClusterStatusTest {
     void unschedulableServiceHasTheSchedulersReasonAndFix() {
         create(2, spec -> spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==oka"));
 
-        StatusFinding finding = onlyFinding();
+        Finding finding = onlyFinding();
         assertThat(finding.severity()).isEqualTo(Severity.CRITICAL);
         assertThat(finding.message()).isEqualTo("0/2 tasks running");
         assertThat(finding.details())
@@ -168,7 +169,7 @@ class ClusterStatusTest {
         ClusterState state = change.commit();
 
         assertThat(new ClusterStatus(state, state, members, cluster.world.now()).findings())
-                .extracting(StatusFinding::message)
+                .extracting(Finding::message)
                 .containsExactly("0/1 tasks running");
     }
 
@@ -213,7 +214,7 @@ class ClusterStatusTest {
 
         assertThat(findings())
                 .filteredOn(finding -> finding.category() == Category.UPDATE)
-                .flatExtracting(StatusFinding::hints)
+                .flatExtracting(Finding::hints)
                 .extracting(Hint::command)
                 .containsExactly("skep service rollback web", "skep service update web");
     }
@@ -255,11 +256,11 @@ class ClusterStatusTest {
 
         assertThat(findings(expiry.minus(Duration.ofDays(4 * 365)))).isEmpty();
         assertThat(findings(expiry.minus(Duration.ofDays(31))))
-                .extracting(StatusFinding::message)
+                .extracting(Finding::message)
                 .containsExactly("the node certificate was not renewed, and expires in 31 days");
         assertThat(findings(expiry.plus(Duration.ofDays(3))))
                 .allMatch(finding -> finding.severity() == Severity.CRITICAL)
-                .extracting(StatusFinding::message)
+                .extracting(Finding::message)
                 .contains("the swarm's root CA certificate expired 3 days ago");
     }
 }

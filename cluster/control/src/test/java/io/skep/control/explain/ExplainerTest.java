@@ -2,12 +2,12 @@ package io.skep.control.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.RejectionGroup;
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.TaskErrors;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.explain.Explanation.Finding;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.Explanation.RejectionGroup;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -89,7 +89,7 @@ class ExplainerTest {
         Explanation why = why();
         assertThat(why.summary()).isEqualTo("0/2 tasks running");
         assertThat(why.findings()).hasSize(1);
-        Finding finding = why.findings().getFirst();
+        Explanation.Entry finding = why.findings().getFirst();
         assertThat(finding.subjects()).containsExactly("web.1", "web.2");
         assertThat(finding.text()).isEqualTo("pending: no suitable node");
         assertThat(reasons(why, "oak")).isEqualTo("insufficient memory: needs 9 GiB, node has 8 GiB");
@@ -187,7 +187,7 @@ class ExplainerTest {
         cluster.advance(Duration.ofSeconds(31));
         cluster.advance(Duration.ofSeconds(10));
 
-        Finding finding = why().findings().getFirst();
+        Explanation.Entry finding = why().findings().getFirst();
         assertThat(finding.text())
                 .startsWith("failed 2 times in 4")
                 .contains(", most recently on ")

@@ -2,14 +2,15 @@ package io.skep.control.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.NotificationCommands;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.DumpFailure;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.control.notification.ObservedProblem;
@@ -51,7 +52,7 @@ class NotificationScenarioTest {
     private static final List<Member> MEMBERS = List.of(new Member("oak", "oak:2377", true, true, true));
 
     private final TestCluster cluster = new TestCluster(1, node("oak"), node("elm"));
-    private final List<StatusFinding> others = new ArrayList<>();
+    private final List<Finding> others = new ArrayList<>();
     private final List<Notification> messages = new ArrayList<>();
     private NotificationChannel channel = NotificationChannel.newBuilder()
             .setSettings(ChannelSettings.newBuilder().setDelaySeconds(120))
@@ -81,14 +82,14 @@ class NotificationScenarioTest {
     }
 
     private void report(Severity severity, String key) {
-        others.add(new StatusFinding(severity, Category.BACKUP, Subject.CLUSTER, key).withKey(key));
+        others.add(new Finding(FindingCode.BACKUP_FAILED, severity, Subject.CLUSTER, key).withKey(key));
     }
 
     /** Lets time pass, and returns the titles of the new messages. */
     private List<String> after(int seconds) {
         cluster.advance(Duration.ofMinutes(1));
         ClusterState state = cluster.state();
-        List<StatusFinding> findings = new ArrayList<>(new ClusterStatus(state, state, MEMBERS, now).findings());
+        List<Finding> findings = new ArrayList<>(new ClusterStatus(state, state, MEMBERS, now).findings());
         findings.addAll(others);
         List<ObservedProblem> problems = FindingCauses.problems(state, findings, now);
         messages.clear();
@@ -242,7 +243,7 @@ class NotificationScenarioTest {
                 .setMessage("little space")
                 .build();
         cluster.node("elm", elm -> elm.getDescriptionBuilder().addConditions(full));
-        others.add(ClusterStatus.finding(Subject.of(cluster.node("elm")), full));
+        others.add(ClusterStatus.finding(FindingSubjects.of(cluster.node("elm")), full));
         assertThat(after(600)).containsExactly("node elm: little space");
         others.clear();
         cluster.setNodeState("elm", NodeStatus.State.DOWN);
@@ -270,7 +271,7 @@ class NotificationScenarioTest {
         List<String> titles = new ArrayList<>();
         for (Severity severity : List.of(Severity.WARNING, Severity.CRITICAL, Severity.WARNING, Severity.CRITICAL)) {
             others.clear();
-            others.add(new StatusFinding(severity, Category.CERTIFICATE, Subject.CLUSTER, severity.name()));
+            others.add(new Finding(FindingCode.SWARM_CA_EXPIRY, severity, Subject.CLUSTER, severity.name()));
             titles.addAll(after(600));
         }
         assertThat(titles).containsExactly("WARNING", "CRITICAL");
@@ -279,7 +280,8 @@ class NotificationScenarioTest {
     @Test
     void noticeIsSentOnceAndASilentFindingNever() {
         report(Severity.NOTICE, "new version");
-        others.add(new StatusFinding(Severity.WARNING, Category.GIT, Subject.stack("shop"), "failed").silent());
+        others.add(new Finding(FindingCode.GIT_DEPLOYMENT_FAILED, Severity.WARNING, Subject.stack("shop"), "failed")
+                .silent());
         assertThat(after(86_400)).containsExactly("new version");
         others.clear();
         assertThat(after(600)).isEmpty();

@@ -2,12 +2,13 @@ package io.skep.control.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.status.Explanation;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.cluster.GossipAnnouncements;
-import io.skep.control.explain.Explanation.Finding;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
@@ -99,7 +100,7 @@ class ProxyOutageTest {
                         .setMaybeStarting(maybeStarting));
     }
 
-    private List<StatusFinding> findings() {
+    private List<Finding> findings() {
         List<Member> members = List.of(new Member("oak", "oak:2377", true, true, true));
         return new ClusterStatus(cluster.state(), cluster.state(), members, cluster.world.now())
                 .findings().stream()
@@ -108,17 +109,14 @@ class ProxyOutageTest {
     }
 
     private String onlyCause() {
-        assertThat(findings())
-                .singleElement()
-                .extracting(StatusFinding::severity)
-                .isEqualTo(Severity.CRITICAL);
+        assertThat(findings()).singleElement().extracting(Finding::severity).isEqualTo(Severity.CRITICAL);
         return String.join("\n", findings().getFirst().details());
     }
 
     private List<String> why() {
         return new Explainer(cluster.state(), cluster.state(), cluster.world.now())
                 .explain(cluster.service("web-id")).findings().stream()
-                        .map(Finding::text)
+                        .map(Explanation.Entry::text)
                         .toList();
     }
 

@@ -3,11 +3,12 @@ package io.skep.control.explain;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.status.Explanation;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.explain.Explanation.Finding;
-import io.skep.control.explain.Explanation.Hint;
-import io.skep.control.explain.StatusFinding.Severity;
 import io.skep.control.model.TaskStates;
 import io.skep.control.notification.ObservedProblem;
 import io.skep.store.Consensus.Member;
@@ -92,12 +93,12 @@ class TaskOutageTest {
         cluster.advance(Duration.ofSeconds(6));
     }
 
-    private List<StatusFinding> findings() {
+    private List<Finding> findings() {
         List<Member> members = List.of(new Member("oak", "oak:2377", true, true, true));
         return new ClusterStatus(cluster.state(), cluster.state(), members, cluster.world.now()).findings();
     }
 
-    private StatusFinding onlyFinding() {
+    private Finding onlyFinding() {
         assertThat(findings()).hasSize(1);
         return findings().getFirst();
     }
@@ -120,7 +121,7 @@ class TaskOutageTest {
         assertThat(onlyFinding().message()).isEqualTo("1/1 tasks running, but none is reachable");
         assertThat(onlyFinding().details()).containsExactly("web.1: " + text);
         assertThat(why().summary()).isEqualTo("1/1 tasks running, but none is reachable");
-        assertThat(why().findings()).extracting(Finding::text).containsExactly(text);
+        assertThat(why().findings()).extracting(Explanation.Entry::text).containsExactly(text);
         assertThat(FindingCauses.problems(cluster.state(), findings(), cluster.world.now()))
                 .singleElement()
                 .extracting(ObservedProblem::toString)
@@ -157,7 +158,7 @@ class TaskOutageTest {
 
         assertThat(findings()).isEmpty();
         assertThat(why().findings())
-                .extracting(Finding::text)
+                .extracting(Explanation.Entry::text)
                 .containsExactly("listens on 80/tcp, but no published port leads there");
     }
 

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Message;
+import io.skep.apitypes.finding.Finding;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.CommandAuthorizer;
 import io.skep.control.command.FollowedStackCommands;
 import io.skep.control.explain.FollowFindings;
-import io.skep.control.explain.StatusFinding;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -103,7 +103,7 @@ class FollowTransitionsTest {
         assertThat(FollowedStacks.polled(stack(), "b", "")).isNull();
         assertThat(stack().getAppliedCommit()).isEqualTo("a");
         assertThat(FollowFindings.of(state, state))
-                .extracting(StatusFinding::message)
+                .extracting(Finding::message)
                 .containsExactly("failed to deploy commit b");
 
         execute(
@@ -292,7 +292,7 @@ class FollowTransitionsTest {
         leaveData();
         assertThat(FollowStatus.of(state, stack()).phase()).isEqualTo(FollowStatus.Phase.WAITING);
         assertThat(FollowFindings.of(state, state))
-                .extracting(StatusFinding::message)
+                .extracting(Finding::message)
                 .containsExactly("commit b waits, because it would leave data behind");
         assertThat(state.notificationChannels().values())
                 .extracting(NotificationChannel::getOutboxCount)
@@ -334,7 +334,7 @@ class FollowTransitionsTest {
         poll("a");
         assertThat(FollowedStacks.due(stack())).isNotNull();
         assertThat(FollowFindings.of(state, state))
-                .extracting(StatusFinding::message)
+                .extracting(Finding::message)
                 .containsExactly("failed to read repository " + URL);
     }
 

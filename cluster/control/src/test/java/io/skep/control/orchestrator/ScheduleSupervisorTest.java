@@ -2,10 +2,10 @@ package io.skep.control.orchestrator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.status.Explanation;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
-import io.skep.control.explain.Explanation;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.FeatureLevel;

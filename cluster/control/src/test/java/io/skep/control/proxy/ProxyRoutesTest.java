@@ -4,12 +4,12 @@ import static io.skep.control.ControlFixtures.START;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.finding.Finding;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.explain.ProxyStatus;
-import io.skep.control.explain.StatusFinding;
 import io.skep.control.model.Lookups;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.store.FeatureLevel;
@@ -495,8 +495,8 @@ final class ProxyRoutesTest {
     private List<String> findings() {
         return new ProxyStatus(leader.state(), leader.state(), START)
                 .findings().stream()
-                        .filter(finding -> finding.category() == StatusFinding.Category.PROXY)
-                        .map(StatusFinding::message)
+                        .filter(finding -> finding.category() == Finding.Category.PROXY)
+                        .map(Finding::message)
                         .toList();
     }
 

@@ -2,11 +2,11 @@ package io.skep.control.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.ClusterStatus;
-import io.skep.control.explain.StatusFinding;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
 import io.skep.wire.Mount;
@@ -57,7 +57,7 @@ final class NearPlacementTest {
                 .collect(Collectors.toSet());
     }
 
-    private List<StatusFinding> findings() {
+    private List<Finding> findings() {
         return new ClusterStatus(
                         cluster.state(),
                         cluster.state(),

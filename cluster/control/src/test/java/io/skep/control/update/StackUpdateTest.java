@@ -3,6 +3,9 @@ package io.skep.control.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -11,12 +14,9 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.explain.CallerHints;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explainer;
-import io.skep.control.explain.Explanation;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.explain.FindingCauses;
 import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.StackUpdateFindings;
-import io.skep.control.explain.StatusFinding;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -111,7 +111,7 @@ final class StackUpdateTest {
         assertThat(StackUpdates.specs(update())).isEmpty();
         assertThat(StackUpdateFindings.of(cluster.state(), cluster.world.now()))
                 .singleElement()
-                .matches(StatusFinding::isSilent);
+                .matches(Finding::isSilent);
     }
 
     @Test
@@ -231,7 +231,7 @@ final class StackUpdateTest {
         assertThat(StackUpdateFindings.of(cluster.state(), cluster.world.now())
                         .getFirst()
                         .severity())
-                .isEqualTo(StatusFinding.Severity.CRITICAL);
+                .isEqualTo(Finding.Severity.CRITICAL);
 
         fails = _ -> false;
         reach(Phase.ROLLED_BACK);
@@ -416,7 +416,7 @@ final class StackUpdateTest {
         cluster.report(cluster.running(service("db").getId()).getFirst().getId(), TaskState.FAILED);
         Instant later = cluster.world.now().plus(Duration.ofHours(23));
 
-        StatusFinding finding = onlyFinding(later);
+        Finding finding = onlyFinding(later);
         assertThat(finding.details().getFirst())
                 .isEqualTo("deployment 2 (commit 1a2b3c4) changed stack shop 23 hours ago");
         assertThat(finding.hints())
@@ -441,9 +441,9 @@ final class StackUpdateTest {
         assertThat(onlyFinding(later.plus(Duration.ofHours(1))).toString()).doesNotContain("deployment");
     }
 
-    private StatusFinding onlyFinding(Instant now) {
+    private Finding onlyFinding(Instant now) {
         List<Member> members = List.of(new Member("b", "b:2377", true, true, true));
-        List<StatusFinding> findings = new ClusterStatus(cluster.state(), cluster.state(), members, now).findings();
+        List<Finding> findings = new ClusterStatus(cluster.state(), cluster.state(), members, now).findings();
         assertThat(findings).hasSize(1);
         return new RecentDeployments(cluster.state(), cluster.state(), now).addTo(findings.getFirst());
     }
@@ -451,7 +451,7 @@ final class StackUpdateTest {
     private List<String> why(Instant now) {
         return new Explainer(cluster.state(), cluster.state(), now)
                 .explain(service("db")).findings().stream()
-                        .map(Explanation.Finding::text)
+                        .map(Explanation.Entry::text)
                         .toList();
     }
 

@@ -2,12 +2,13 @@ package io.skep.control.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.VolumeWriters;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
-import io.skep.control.explain.Explanation;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -194,7 +195,7 @@ final class PinnedVolumesTest {
                         + " or restore a backup (skep volume restore data --to NODE), or start empty (skep volume"
                         + " release data)");
         assertThat(why(DB).findings().getFirst().hints())
-                .extracting(Explanation.Hint::command)
+                .extracting(Hint::command)
                 .containsExactly("", "skep volume restore data --to NODE", "skep volume release data");
 
         setNode(owner, NodeStatus.State.READY);

@@ -2,11 +2,11 @@ package io.skep.control.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.status.Explanation;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
-import io.skep.control.explain.Explanation;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -481,7 +481,7 @@ final class VolumeMovesTest {
     private String why() {
         return new Explainer(cluster.state(), cluster.state(), cluster.world.now())
                 .explain(cluster.service(DB)).findings().stream()
-                        .map(Explanation.Finding::text)
+                        .map(Explanation.Entry::text)
                         .toList()
                         .toString();
     }

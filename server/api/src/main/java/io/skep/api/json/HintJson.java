@@ -1,7 +1,7 @@
 package io.skep.api.json;
 
 import io.skep.api.http.JsonOut;
-import io.skep.control.explain.Explanation.Hint;
+import io.skep.apitypes.finding.Hint;
 import java.util.List;
 
 /** Writes the hints of a finding, an explanation or a mount. */

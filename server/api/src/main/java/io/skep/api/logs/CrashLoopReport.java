@@ -2,7 +2,9 @@ package io.skep.api.logs;
 
 import io.skep.api.backend.NodeRequests;
 import io.skep.api.backend.ParallelCalls;
-import io.skep.api.http.JsonOut;
+import io.skep.apitypes.log.CrashLoopFailures;
+import io.skep.apitypes.log.LogCalls;
+import io.skep.common.Times;
 import io.skep.control.model.TaskStates;
 import io.skep.engine.log.CrashLoops;
 import io.skep.engine.record.LogQuery;
@@ -42,7 +44,7 @@ final class CrashLoopReport {
     }
 
     /** Describes the slot of these tasks that failed last, unless it has recovered; then no node is asked. */
-    byte[] describe(Collection<Task> tasks) throws InterruptedException {
+    CrashLoopFailures describe(Collection<Task> tasks) throws InterruptedException {
         Optional<Task> failed = tasks.stream()
                 .filter(task -> task.getStatus().getState() == TaskState.FAILED
                         && tasks.stream().noneMatch(other -> supersedes(other, task)))
@@ -55,17 +57,17 @@ final class CrashLoopReport {
                         .<Callable<List<String>>>map(run -> () -> lastLines(run, Objects.requireNonNull(runs.get(run))))
                         .toList(),
                 TIMEOUT);
-        return JsonOut.object(out -> {
-            out.array("Failures", ends, (item, run) -> {
-                item.text("TaskID", run.getTaskId());
-                item.text("Name", DisplayFormat.name(failed.orElseThrow()));
-                item.textOrOmit("Node", access.nameOf(Objects.requireNonNull(runs.get(run))));
-                item.time("Time", run.getFinishedAt());
-                item.text("Reason", run.getFailure());
-                item.texts("Lines", lines.get(ends.indexOf(run)).orElse(List.of()));
-            });
-            out.texts("Warnings", warnings);
-        });
+        return new CrashLoopFailures(
+                ends.stream()
+                        .map(run -> new CrashLoopFailures.Failure(
+                                run.getTaskId(),
+                                DisplayFormat.name(failed.orElseThrow()),
+                                access.nameOf(Objects.requireNonNull(runs.get(run))),
+                                Times.of(run.getFinishedAt()),
+                                run.getFailure(),
+                                lines.get(ends.indexOf(run)).orElse(List.of())))
+                        .toList(),
+                List.copyOf(warnings));
     }
 
     private boolean supersedes(Task later, Task failed) {
@@ -91,7 +93,7 @@ final class CrashLoopReport {
         List<Optional<TaskRuns>> answers = ParallelCalls.run(
                 nodes.stream()
                         .<Callable<TaskRuns>>map(node -> () -> TaskRuns.parseFrom(NodeRequests.send(
-                                cluster, node, "POST", LocalLogEndpoints.RUNS, series.toByteString())))
+                                cluster, node, "POST", LogCalls.RUNS.at().uri(), series.toByteString())))
                         .toList(),
                 TIMEOUT);
         Map<TaskRun, Node> runs = new HashMap<>();

@@ -4,6 +4,7 @@ import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.log.LogCalls;
 import io.skep.engine.log.LogFilter;
 import io.skep.engine.log.TaskLogs;
 import io.skep.engine.record.LogQuery;
@@ -14,8 +15,6 @@ import java.util.Map;
 
 /** Serves this node's task logs to managers, which authorize their clients. */
 public final class LocalLogEndpoints {
-    static final String SEARCH = "/skep/local-logs/search";
-    static final String RUNS = "/skep/local-logs/runs";
 
     private static final String PROTOBUF = "application/x-protobuf";
 
@@ -26,8 +25,8 @@ public final class LocalLogEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("POST", SEARCH, this::search);
-        router.add("POST", RUNS, this::runs);
+        router.add(LogCalls.SEARCH, Router.InputMode.WHOLE, call -> search(call.raw()));
+        router.add(LogCalls.RUNS, Router.InputMode.WHOLE, call -> runs(call.raw()));
     }
 
     private Reply search(Call call) throws IOException {

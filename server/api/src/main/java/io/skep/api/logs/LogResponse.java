@@ -1,6 +1,7 @@
 package io.skep.api.logs;
 
 import io.skep.api.http.JsonOut;
+import io.skep.apitypes.log.LogSearchEntry;
 import io.skep.common.Times;
 import io.skep.engine.record.LogSeries;
 import io.skep.wire.Node;
@@ -8,8 +9,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 
 /** Writes the lines and warnings of a search, one JSON object per line. Thread-safe. */
 final class LogResponse {
@@ -40,31 +41,33 @@ final class LogResponse {
     }
 
     synchronized void sources(Collection<String> names) throws IOException {
-        write(json -> json.texts("Sources", names));
+        write(LogSearchEntry.ofSources(List.copyOf(names)));
     }
 
     synchronized void line(FoundLine line) throws IOException {
-        write(json -> {
-            json.text("Time", Times.formatFixedWidth(line.time()));
-            json.text("Source", sourceName(line.series(), line.node()));
-            json.textOrOmit("Service", line.series().getServiceName());
-            json.textOrOmit("TaskID", line.taskId());
-            json.textOrOmit("Node", nodeName(line.node()));
-            json.text("Stream", line.stderr() ? "stderr" : "stdout");
-            json.text("Text", line.text().toStringUtf8());
-        });
+        write(new LogSearchEntry(
+                null,
+                Times.formatFixedWidth(line.time()),
+                sourceName(line.series(), line.node()),
+                line.series().getServiceName(),
+                line.taskId(),
+                nodeName(line.node()),
+                line.stderr() ? "stderr" : "stdout",
+                line.text().toStringUtf8(),
+                "",
+                false));
     }
 
     synchronized void warning(String text) throws IOException {
-        write(json -> json.text("Warning", text));
+        write(LogSearchEntry.ofWarning(text));
     }
 
     synchronized void caughtUp() throws IOException {
-        write(json -> json.flag("CaughtUp", true));
+        write(LogSearchEntry.CAUGHT_UP);
     }
 
-    private void write(Consumer<JsonOut> fields) throws IOException {
-        out.write(JsonOut.object(fields));
+    private void write(LogSearchEntry entry) throws IOException {
+        out.write(JsonOut.of(entry));
         out.write('\n');
     }
 

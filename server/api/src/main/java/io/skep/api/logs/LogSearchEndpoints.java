@@ -4,10 +4,12 @@ import com.google.protobuf.Timestamp;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TimeParameters;
+import io.skep.apitypes.log.CrashLoopFailures;
+import io.skep.apitypes.log.LogRoutes;
+import io.skep.apitypes.log.LogSearchQuery;
 import io.skep.common.Times;
 import io.skep.control.access.CallerPermissions;
 import io.skep.engine.log.LogFilter;
@@ -22,7 +24,6 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.Task;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,13 +48,13 @@ public final class LogSearchEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/logs/{names}", this::search);
-        router.add("GET", "/skep/failures/{id}", this::failures);
+        router.add(LogRoutes.SEARCH, Router.InputMode.WHOLE, call -> search(call.path("names"), call.query()));
+        router.add(LogRoutes.FAILURES, call -> failures(call.path("id")));
     }
 
-    private Reply search(Call call) throws InterruptedException {
+    private Reply search(String names, LogSearchQuery request) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
-        LogQuery query = query(call, cluster);
+        LogQuery query = query(names, request, cluster);
         if (query.getNamesList().contains(LogFilter.REQUEST_LOG)
                 && !permissions.get().isAdministrator()) {
             throw new ApiException(
@@ -75,13 +76,13 @@ public final class LogSearchEndpoints {
         });
     }
 
-    private static LogQuery query(Call call, ClusterAccess cluster) {
+    private static LogQuery query(String names, LogSearchQuery request, ClusterAccess cluster) {
         LogQuery.Builder query = LogQuery.newBuilder()
-                .setProject(call.query("project"))
-                .addAllTexts(call.query().getOrDefault("grep", List.of()))
-                .setIgnoreCase(call.flag("ignorecase"))
-                .setFollow(call.flag("follow"));
-        for (String name : call.path("names").split(",", -1)) {
+                .setProject(request.project())
+                .addAllTexts(request.grep())
+                .setIgnoreCase(request.ignoreCase())
+                .setFollow(request.follow());
+        for (String name : names.split(",", -1)) {
             if (name.isEmpty() || name.endsWith(":")) {
                 throw new ApiException(400, "invalid name \"" + name + "\": expected a stack, service or task");
             }
@@ -90,13 +91,13 @@ public final class LogSearchEndpoints {
         if (query.getTextsCount() > TEXTS_MAX) {
             throw new ApiException(400, "too many values for grep: the limit is " + TEXTS_MAX);
         }
-        if (!call.query("since").isEmpty()) {
-            query.setSince(time(call, "since", cluster.now()));
+        if (!request.since().isEmpty()) {
+            query.setSince(time("since", request.since(), cluster.now()));
         }
-        if (!call.query("until").isEmpty()) {
-            query.setUntil(time(call, "until", cluster.now()));
+        if (!request.until().isEmpty()) {
+            query.setUntil(time("until", request.until(), cluster.now()));
         }
-        String tail = call.query("tail");
+        String tail = request.tail();
         if (tail.matches("[0-9]{1,18}")) {
             query.setTail(Long.parseLong(tail));
         } else if (!tail.isEmpty() && !tail.equals("all")) {
@@ -115,25 +116,24 @@ public final class LogSearchEndpoints {
                 .orElse(name);
     }
 
-    private static Timestamp time(Call call, String name, Instant now) {
+    private static Timestamp time(String name, String value, Instant now) {
         try {
-            return Times.of(TimeParameters.parseTimeOrDuration(name, call.query(name), now));
+            return Times.of(TimeParameters.parseTimeOrDuration(name, value, now));
         } catch (DateTimeException e) {
             throw new ApiException(400, "invalid value for " + name + ": the time is out of range");
         }
     }
 
-    private Reply failures(Call call) throws InterruptedException {
+    private CrashLoopFailures failures(String id) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
         LogAccess access = new LogAccess(cluster, permissions);
         ClusterState state = access.visibleState();
-        Task task = state.tasks().get(call.path("id"));
-        String serviceId = task == null
-                ? ObjectLookup.find(state, Kind.SERVICE, call.path("id")).getId()
-                : task.getServiceId();
-        return Reply.json(new CrashLoopReport(cluster, access)
+        Task task = state.tasks().get(id);
+        String serviceId =
+                task == null ? ObjectLookup.find(state, Kind.SERVICE, id).getId() : task.getServiceId();
+        return new CrashLoopReport(cluster, access)
                 .describe(state.tasksOfService(serviceId).stream()
                         .filter(each -> task == null || DisplayFormat.name(each).equals(DisplayFormat.name(task)))
-                        .toList()));
+                        .toList());
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.api.logs;
 
+import io.skep.apitypes.log.LogCalls;
 import io.skep.common.Times;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
@@ -57,7 +58,7 @@ final class NodeLogStream implements StoredLines, AutoCloseable {
                     new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
                             .setNodeId(node.getId())
                             .setMethod("POST")
-                            .setUri(LocalLogEndpoints.SEARCH)
+                            .setUri(LogCalls.SEARCH.at().uri())
                             .build()));
             call = opened;
             opened.write(NodeRequest.newBuilder()

@@ -5,14 +5,15 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.status.StatusEndpoints;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.StatusEntry;
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.common.NodeCondition;
 import io.skep.control.explain.CertificateFindings;
 import io.skep.control.explain.ClusterStatus;
-import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingSubjects;
 import io.skep.control.explain.ProxyStatus;
-import io.skep.control.explain.StatusFinding;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
@@ -117,13 +118,13 @@ public final class ProxyEndpoints {
                         && NodeCapabilities.runsProxy(node))
                 .sorted(Comparator.comparing(DisplayFormat::name))
                 .toList();
-        List<StatusFinding> findings = Stream.of(
+        List<Finding> findings = Stream.of(
                         status.findings().stream(),
                         status.failingBackends().stream(),
                         nodes.stream().flatMap(ProxyEndpoints::conditions))
                 .flatMap(some -> some)
                 .map(finding -> finding.withHints(hint -> callerHints.apply(state, hint)))
-                .sorted(StatusFinding.ORDER)
+                .sorted(Finding.ORDER)
                 .toList();
         return Reply.json(JsonOut.object(out -> {
             out.flag("Enabled", settings.getEnabled());
@@ -138,14 +139,16 @@ public final class ProxyEndpoints {
             out.flagOrOmit("RequestLog", settings.getRequestLog());
             out.texts("Nodes", nodes.stream().map(DisplayFormat::name).toList());
             out.array("Routes", status.routes(), (item, route) -> write(item, status, route));
-            out.array("Findings", findings, StatusEndpoints::write);
+            out.tree(
+                    "Findings",
+                    JsonEncoder.tree(findings.stream().map(StatusEntry::of).toList()));
         }));
     }
 
-    private static Stream<StatusFinding> conditions(Node node) {
+    private static Stream<Finding> conditions(Node node) {
         return node.getDescription().getConditionsList().stream()
                 .filter(condition -> CONDITIONS.contains(condition.getType()))
-                .map(condition -> ClusterStatus.finding(Subject.of(node), condition));
+                .map(condition -> ClusterStatus.finding(FindingSubjects.of(node), condition));
     }
 
     private static void write(JsonOut out, ProxyStatus status, ProxyRoute route) {

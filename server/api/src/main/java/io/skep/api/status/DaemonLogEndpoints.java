@@ -5,9 +5,9 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.NodeRequests;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.log.LogRoutes;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.linux.DaemonLog;
 import io.skep.manager.ClusterAccess;
@@ -19,7 +19,6 @@ import java.util.Map;
 
 /** {@code /skep/daemon-log}: the end of skepd's log on this node or, through a manager, on another one. */
 public final class DaemonLogEndpoints {
-    private static final String PATH = "/skep/daemon-log";
 
     private final ClusterProvider clusterProvider;
 
@@ -28,12 +27,17 @@ public final class DaemonLogEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH, call -> call.query("node").isEmpty() ? local() : remote(call));
+        router.add(
+                LogRoutes.DAEMON_LOG,
+                Router.InputMode.WHOLE,
+                call -> call.query().node().isEmpty()
+                        ? local()
+                        : remote(call.query().node()));
     }
 
     /** Adds the endpoint that serves the managers' node calls. */
     public static void addLocalTo(Router router) {
-        router.add("GET", PATH, _ -> local());
+        router.add(LogRoutes.DAEMON_LOG, Router.InputMode.WHOLE, _ -> local());
     }
 
     private static Reply local() {
@@ -44,9 +48,9 @@ public final class DaemonLogEndpoints {
         }
     }
 
-    private Reply remote(Call call) throws InterruptedException {
+    private Reply remote(String name) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
-        Node node = ObjectLookup.findReadyNode(cluster.lastKnownState(), call.query("node"));
+        Node node = ObjectLookup.findReadyNode(cluster.lastKnownState(), name);
         if (node.getId().equals(clusterProvider.nodeId())) {
             return local();
         }
@@ -60,7 +64,8 @@ public final class DaemonLogEndpoints {
             throw unavailable(node, "it runs a Skep version before 0.3.0");
         }
         try {
-            return text(NodeRequests.send(cluster, node, "GET", PATH, ByteString.EMPTY));
+            return text(NodeRequests.send(
+                    cluster, node, "GET", LogRoutes.DAEMON_LOG.at().uri(), ByteString.EMPTY));
         } catch (IOException e) {
             throw unavailable(node, String.valueOf(e.getMessage()));
         }

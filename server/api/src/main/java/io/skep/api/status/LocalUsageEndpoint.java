@@ -2,6 +2,7 @@ package io.skep.api.status;
 
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.usage.UsageCalls;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerUsage;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * Requests within {@link #REUSE} share one result, so the cost does not grow with the number of viewers. Thread-safe.
  */
 public final class LocalUsageEndpoint {
-    static final String PATH = "/skep/local-usage";
 
     private static final String TASK_LABEL = "com.docker.swarm.task.id";
     private static final Duration REUSE = Duration.ofMillis(800);
@@ -52,7 +52,9 @@ public final class LocalUsageEndpoint {
 
     public void addTo(Router router) {
         router.add(
-                "GET", PATH, _ -> new Reply.Buffered(200, "application/x-protobuf", usage().toByteString(), Map.of()));
+                UsageCalls.CURRENT,
+                Router.InputMode.WHOLE,
+                _ -> new Reply.Buffered(200, "application/x-protobuf", usage().toByteString(), Map.of()));
     }
 
     private NodeUsage usage() throws InterruptedException {

@@ -2,11 +2,16 @@ package io.skep.api.status;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.None;
+import io.skep.apitypes.notification.ChannelChange;
+import io.skep.apitypes.notification.ChannelChange.Change;
+import io.skep.apitypes.notification.ChannelRequest;
+import io.skep.apitypes.notification.ChannelSummary;
+import io.skep.apitypes.notification.NotificationRoutes;
 import io.skep.control.command.NotificationCommands;
 import io.skep.control.notification.ChannelValidation;
 import io.skep.control.notification.NotificationText;
@@ -23,11 +28,12 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.UUID;
 
 /** {@code /skep/notifications}: the notification channels. Responses contain no credential, and no URL's path. */
 public final class NotificationEndpoints {
-    private static final String PATH = "/skep/notifications";
+
     private static final Duration DELAY_DEFAULT = Duration.ofMinutes(2);
 
     private final ClusterProvider clusterProvider;
@@ -37,45 +43,47 @@ public final class NotificationEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH, _ -> list());
-        router.add("PUT", PATH + "/{name}", this::put);
-        router.add("DELETE", PATH + "/{name}", call -> remove(call.path("name")));
-        router.add("POST", PATH + "/{name}/test", call -> test(call.path("name")));
+        router.add(NotificationRoutes.LIST, _ -> list());
+        router.add(NotificationRoutes.PUT, this::put);
+        router.add(NotificationRoutes.REMOVE, call -> remove(call.path("name")));
+        router.add(NotificationRoutes.TEST, Router.InputMode.WHOLE, call -> test(call.path("name")));
     }
 
-    private Reply list() {
-        List<NotificationChannel> channels = clusterProvider.cluster().read().notificationChannels().values().stream()
+    private List<ChannelSummary> list() {
+        return clusterProvider.cluster().read().notificationChannels().values().stream()
                 .sorted(Comparator.comparing(NotificationChannel::getId))
+                .map(NotificationEndpoints::summary)
                 .toList();
-        return Reply.json(JsonOut.array(channels, (out, channel) -> {
-            ChannelSettings settings = channel.getSettings();
-            out.text("Name", channel.getId());
-            out.text("Type", settings.getType().name().toLowerCase(Locale.ROOT));
-            out.text("Target", ChannelValidation.target(settings));
-            out.texts("To", settings.getToList());
-            out.number("DelaySeconds", settings.getDelaySeconds());
-            out.number("Pending", channel.getOutboxCount());
-            out.text("LastSent", channel.hasLastSent() ? JsonOut.timeText(channel.getLastSent()) : "");
-            out.text("Error", channel.getError());
-        }));
     }
 
-    private Reply put(Call call) {
+    private static ChannelSummary summary(NotificationChannel channel) {
+        ChannelSettings settings = channel.getSettings();
+        return new ChannelSummary(
+                channel.getId(),
+                settings.getType().name().toLowerCase(Locale.ROOT),
+                ChannelValidation.target(settings),
+                settings.getToList(),
+                settings.getDelaySeconds(),
+                channel.getOutboxCount(),
+                channel.hasLastSent() ? JsonOut.timeText(channel.getLastSent()) : "",
+                channel.getError());
+    }
+
+    private ChannelChange put(TypedCall<ChannelRequest.Query, ChannelRequest, ChannelChange> call) {
         String name = call.path("name");
-        ChannelSettings settings = settings(call.json());
+        ChannelSettings settings = settings(call.body());
         ClusterState state = clusterProvider.cluster().read();
         ChannelValidation.validate(state, name, settings);
         NotificationChannel before = state.notificationChannels().get(name);
         boolean unchanged = before != null && before.getSettings().equals(settings);
-        if (!call.strictFlag("dryRun") && !unchanged) {
+        if (!call.raw().strictFlag("dryRun") && !unchanged) {
             store(UpdateNotifications.newBuilder().setChannel(name).setPut(settings));
         }
-        return Reply.json(JsonOut.object(
-                out -> out.text("Change", unchanged ? "unchanged" : before == null ? "created" : "updated")));
+        return new ChannelChange(unchanged ? Change.UNCHANGED : before == null ? Change.CREATED : Change.UPDATED);
     }
 
-    private static ChannelSettings settings(JsonIn in) {
-        ChannelSettings.Type type = switch (in.lowerText("Type")) {
+    private static ChannelSettings settings(ChannelRequest request) {
+        ChannelSettings.Type type = switch (request.type().toLowerCase(Locale.ROOT)) {
             case "ntfy" -> ChannelSettings.Type.NTFY;
             case "discord" -> ChannelSettings.Type.DISCORD;
             case "slack" -> ChannelSettings.Type.SLACK;
@@ -89,27 +97,27 @@ public final class NotificationEndpoints {
                         400,
                         "invalid notification channel: the type must be ntfy, gotify, discord, slack, telegram, webhook, smtp or heartbeat");
         };
-        long delaySeconds = in.has("DelaySeconds") ? in.number("DelaySeconds") : DELAY_DEFAULT.toSeconds();
+        long delaySeconds = Objects.requireNonNullElse(request.delaySeconds(), DELAY_DEFAULT.toSeconds());
         if (type == ChannelSettings.Type.HEARTBEAT && delaySeconds != DELAY_DEFAULT.toSeconds()) {
             throw new ApiException(
                     400, "invalid notification channel: a heartbeat has no delay; it is called every minute");
         }
         return ChannelSettings.newBuilder()
                 .setType(type)
-                .setUrl(in.text("URL").strip())
-                .setToken(in.text("Token").strip())
-                .setUsername(in.text("Username"))
-                .setPassword(in.text("Password"))
-                .setFrom(in.text("From").strip())
-                .addAllTo(in.texts("To").stream().map(String::strip).toList())
-                .setCaCertificate(in.text("CACert").strip())
+                .setUrl(request.url().strip())
+                .setToken(request.token().strip())
+                .setUsername(request.username())
+                .setPassword(request.password())
+                .setFrom(request.from().strip())
+                .addAllTo(request.to().stream().map(String::strip).toList())
+                .setCaCertificate(request.caCertificate().strip())
                 .setDelaySeconds(delaySeconds)
                 .build();
     }
 
-    private Reply remove(String name) {
+    private None remove(String name) {
         store(UpdateNotifications.newBuilder().setChannel(name).setRemove(true));
-        return Reply.empty(204);
+        return None.NONE;
     }
 
     private void store(UpdateNotifications.Builder change) {

@@ -1,21 +1,23 @@
 package io.skep.api.status;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.json.HintJson;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Category;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.StatusEntry;
+import io.skep.apitypes.status.StatusReport;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
-import io.skep.control.explain.Explanation.Hint;
+import io.skep.control.explain.FindingSubjects;
 import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.StackUpdateFindings;
-import io.skep.control.explain.StatusFinding;
-import io.skep.control.explain.StatusFinding.Category;
-import io.skep.control.explain.StatusFinding.Severity;
-import io.skep.control.explain.StatusFinding.Subject;
 import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ConditionReports;
@@ -33,12 +35,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /skep/status}: what needs attention, each finding with its fix. It reads only this node's memory, so it
@@ -75,10 +76,10 @@ public final class StatusEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/status", _ -> status());
+        router.add(StatusRoutes.STATUS, _ -> status());
     }
 
-    private Reply status() throws InterruptedException {
+    private StatusReport status() throws InterruptedException {
         if (!isAdministrator.getAsBoolean()) {
             return ofCluster(new ClusterProvider(node).cluster(), false);
         }
@@ -87,18 +88,18 @@ public final class StatusEndpoints {
     }
 
     /** Reports only what does not come from the cluster state, apart from the managers' names. */
-    private Reply ofReplay(ClusterAccess cluster, boolean administrator) {
+    private StatusReport ofReplay(ClusterAccess cluster, boolean administrator) {
         ClusterState state = cluster.localState();
         ClusterState visible = authorizedView.apply(state);
         List<Member> members = cluster.members();
         QuorumStatus quorum = QuorumStatus.of(members);
         ClusterStatus status = new ClusterStatus(state, visible, members, cluster.now());
         Subject self = new Subject("node", node.status().nodeId(), hostname);
-        List<StatusFinding> findings = new ArrayList<>(status.findings());
+        List<Finding> findings = new ArrayList<>(status.findings());
         findings.removeIf(finding -> finding.category() != Category.QUORUM);
-        findings.add(new StatusFinding(
+        findings.add(new Finding(
+                FindingCode.MANAGER_CATCHING_UP,
                 Severity.WARNING,
-                Category.MANAGER,
                 self,
                 "this manager is catching up after its start, so the state of nodes and services is not known yet",
                 new Hint("once it has a leader, that takes a few seconds; then check again", "skep status")));
@@ -106,57 +107,58 @@ public final class StatusEndpoints {
             findings.addAll(ClusterFindings.conditions(self, ownConditions()));
         }
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
-        return reply(hostname, findings, out -> {
-            out.flag("CatchingUp", true);
-            writeQuorum(out, quorum, visible, status.seesAllManagers());
-        });
+        return report(hostname, findings, quorum(quorum, visible, status.seesAllManagers()), null, null);
     }
 
-    private static void writeQuorum(JsonOut out, QuorumStatus quorum, ClusterState visible, boolean withCounts) {
+    private static StatusReport.Quorum quorum(QuorumStatus quorum, ClusterState visible, boolean withCounts) {
         Node leader = visible.nodes().get(quorum.leaderId());
-        out.object("Quorum", part -> {
-            part.flag("Available", quorum.isAvailable());
-            part.text("Leader", leader == null || !quorum.isAvailable() ? "" : DisplayFormat.name(leader));
-            if (withCounts) {
-                part.number("Managers", quorum.managers());
-                part.number("Reachable", quorum.reachable());
-                part.number("Required", quorum.required());
-            }
-        });
+        String name = leader == null || !quorum.isAvailable() ? "" : DisplayFormat.name(leader);
+        return withCounts
+                ? new StatusReport.Quorum(
+                        quorum.isAvailable(), name, quorum.managers(), quorum.reachable(), quorum.required())
+                : new StatusReport.Quorum(quorum.isAvailable(), name, null, null, null);
     }
 
-    private Reply ofThisNode() {
+    private StatusReport ofThisNode() {
         SwarmNode.Status status = node.status();
         Subject self = new Subject("node", status.nodeId(), hostname);
-        List<StatusFinding> findings = new ArrayList<>(ClusterFindings.conditions(self, ownConditions()));
+        List<Finding> findings = new ArrayList<>(ClusterFindings.conditions(self, ownConditions()));
         Hint log = new Hint("read the daemon's log", "journalctl -u skepd -p warning");
         switch (status.state()) {
             case INACTIVE ->
-                findings.add(new StatusFinding(
+                findings.add(new Finding(
+                        FindingCode.SWARM_INACTIVE,
                         Severity.WARNING,
-                        Category.SWARM,
                         self,
                         "this node is not part of a swarm",
                         new Hint("create one, or join one with skep swarm join", "skep swarm init")));
             case LOCKED ->
-                findings.add(new StatusFinding(
+                findings.add(new Finding(
+                        FindingCode.SWARM_LOCKED,
                         Severity.CRITICAL,
-                        Category.SWARM,
                         self,
                         "this manager is locked",
                         new Hint("unlock it", "skep swarm unlock")));
             case ERROR ->
-                findings.add(new StatusFinding(
-                        Severity.CRITICAL, Category.SWARM, self, "swarm mode stopped: " + status.error(), log));
+                findings.add(new Finding(
+                        FindingCode.SWARM_FAILED,
+                        Severity.CRITICAL,
+                        self,
+                        "swarm mode stopped: " + status.error(),
+                        log));
             case PENDING ->
-                findings.add(new StatusFinding(
-                        Severity.WARNING, Category.SWARM, self, "this node has not reached a manager yet", log));
+                findings.add(new Finding(
+                        FindingCode.SWARM_PENDING,
+                        Severity.WARNING,
+                        self,
+                        "this node has not reached a manager yet",
+                        log));
             case ACTIVE -> {}
         }
-        return reply(hostname, findings, _ -> {});
+        return report(hostname, findings, null, null, null);
     }
 
-    private Reply ofCluster(ClusterAccess cluster, boolean administrator) {
+    private StatusReport ofCluster(ClusterAccess cluster, boolean administrator) {
         if (cluster.isCatchingUp()) {
             return ofReplay(cluster, administrator);
         }
@@ -165,11 +167,11 @@ public final class StatusEndpoints {
         List<Member> members = cluster.members();
         Instant now = cluster.now();
         ClusterStatus status = new ClusterStatus(state, visible, members, now);
-        List<StatusFinding> findings = new ArrayList<>(status.findings());
+        List<Finding> findings = new ArrayList<>(status.findings());
 
         String selfId = node.status().nodeId();
         Node own = state.nodes().get(selfId);
-        Subject self = own == null ? new Subject("node", selfId, hostname) : Subject.of(own);
+        Subject self = own == null ? new Subject("node", selfId, hostname) : FindingSubjects.of(own);
         Collection<Node> nodes = List.copyOf(visible.nodes().values());
         // Without a quorum this node's new conditions do not reach the state.
         if (administrator) {
@@ -180,44 +182,25 @@ public final class StatusEndpoints {
         }
         for (Node other : nodes) {
             if (isReady(other) && !(administrator && other.getId().equals(selfId))) {
-                findings.addAll(
-                        ClusterFindings.conditions(Subject.of(other), ClusterConditions.of(visible, other).stream()));
+                findings.addAll(ClusterFindings.conditions(
+                        FindingSubjects.of(other), ClusterConditions.of(visible, other).stream()));
             }
         }
         findings.addAll(ClusterFindings.ofFeatures(state, visible, administrator, now));
         findings.removeIf(finding -> StackUpdateFindings.explains(visible, finding));
         findings.replaceAll(new RecentDeployments(state, visible, now)::addTo);
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
-        List<StatusFinding> notices = findings.stream()
-                .filter(finding -> finding.severity() == Severity.NOTICE)
-                .limit(FINDINGS_MAX)
-                .toList();
-        findings.removeIf(finding -> finding.severity() == Severity.NOTICE);
-
-        return reply(self.name(), findings, out -> {
-            if (!notices.isEmpty()) {
-                out.array("Notices", notices, StatusEndpoints::write);
-            }
-            writeQuorum(out, QuorumStatus.of(members, state), visible, status.seesAllManagers());
-            out.object("Nodes", part -> {
-                part.number("Total", nodes.size());
-                part.number(
-                        "Ready",
-                        nodes.stream()
-                                .filter(each -> isReady(each) && Nodes.blockingCondition(each) == null)
-                                .count());
-            });
-            out.object("Services", part -> {
-                part.number("Total", visible.services().size());
-                part.number("Healthy", status.healthyServices());
-                long stopped = visible.services().values().stream()
-                        .filter(Service::getStopped)
-                        .count();
-                if (stopped > 0) {
-                    part.number("Stopped", stopped);
-                }
-            });
-        });
+        long ready = nodes.stream()
+                .filter(each -> isReady(each) && Nodes.blockingCondition(each) == null)
+                .count();
+        long stopped =
+                visible.services().values().stream().filter(Service::getStopped).count();
+        return report(
+                self.name(),
+                findings,
+                quorum(QuorumStatus.of(members, state), visible, status.seesAllManagers()),
+                new StatusReport.NodeCounts(nodes.size(), ready),
+                new StatusReport.ServiceCounts(visible.services().size(), status.healthyServices(), stopped));
     }
 
     private static boolean isReady(Node node) {
@@ -228,28 +211,33 @@ public final class StatusEndpoints {
         return node.conditions().stream().map(ConditionReports::of);
     }
 
-    private static Reply reply(String node, List<StatusFinding> findings, Consumer<JsonOut> summary) {
-        List<StatusFinding> first = findings.stream()
-                .sorted(StatusFinding.ORDER)
-                .limit(FINDINGS_MAX)
+    private static StatusReport report(
+            String node,
+            List<Finding> findings,
+            StatusReport.@Nullable Quorum quorum,
+            StatusReport.@Nullable NodeCounts nodes,
+            StatusReport.@Nullable ServiceCounts services) {
+        List<Finding> notices = findings.stream()
+                .filter(finding -> finding.severity() == Severity.NOTICE)
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("Healthy", findings.isEmpty());
-            out.text("Node", node);
-            summary.accept(out);
-            out.array("Findings", first, StatusEndpoints::write);
-            out.number("More", findings.size() - first.size());
-        }));
+        List<Finding> problems = findings.stream()
+                .filter(finding -> finding.severity() != Severity.NOTICE)
+                .sorted(Finding.ORDER)
+                .toList();
+        boolean catchingUp = problems.stream().anyMatch(finding -> finding.code() == FindingCode.MANAGER_CATCHING_UP);
+        return new StatusReport(
+                problems.isEmpty(),
+                node,
+                catchingUp,
+                first(notices),
+                quorum,
+                nodes,
+                services,
+                first(problems),
+                Math.max(0, problems.size() - FINDINGS_MAX));
     }
 
-    public static void write(JsonOut out, StatusFinding finding) {
-        out.text("Severity", finding.severity().name().toLowerCase(Locale.ROOT));
-        out.text("Kind", finding.category().name().toLowerCase(Locale.ROOT));
-        out.text("ObjectType", finding.subject().type());
-        out.text("ID", finding.subject().id());
-        out.text("Name", finding.subject().name());
-        out.text("Message", finding.message());
-        out.texts("Details", finding.details());
-        HintJson.write(out, finding.hints());
+    private static List<StatusEntry> first(List<Finding> findings) {
+        return findings.stream().limit(FINDINGS_MAX).map(StatusEntry::of).toList();
     }
 }

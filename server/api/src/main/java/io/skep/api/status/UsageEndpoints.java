@@ -3,10 +3,10 @@ package io.skep.api.status;
 import com.google.protobuf.ByteString;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.NodeRequests;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.usage.UsageCalls;
+import io.skep.apitypes.usage.UsageReport;
+import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.control.explain.QuorumStatus;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
@@ -54,48 +54,43 @@ public final class UsageEndpoints {
         }
     }
 
-    private record TaskResult(Task task, TaskUsage usage) {}
-
     /** @param clusterProvider provides the caller's view of the cluster */
     public UsageEndpoints(ClusterProvider clusterProvider) {
         this.clusterProvider = clusterProvider;
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/usage", this::usage);
+        router.add(UsageRoutes.CURRENT, call -> usage(call.query()));
     }
 
-    private Reply usage(Call call) throws InterruptedException {
+    private UsageReport usage(UsageReport.Query query) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
         ClusterState visible = cluster.lastKnownState();
         List<NodeResult> nodes = ask(cluster, visible);
-        List<TaskResult> tasks = new ArrayList<>();
+        List<UsageReport.Task> tasks = new ArrayList<>();
         Map<String, List<TaskUsage>> byService = new HashMap<>();
         for (NodeResult node : nodes) {
             for (TaskUsage usage : node.usage().getTasksList()) {
                 Task task = visible.tasks().get(usage.getTaskId());
                 if (task != null && task.getNodeId().equals(node.node().getId())) {
-                    tasks.add(new TaskResult(task, usage));
+                    tasks.add(new UsageReport.Task(
+                            task.getId(),
+                            task.getServiceId(),
+                            task.getNodeId(),
+                            rounded(usage.getCpu()),
+                            usage.getMemoryBytes()));
                     byService
                             .computeIfAbsent(task.getServiceId(), _ -> new ArrayList<>())
                             .add(usage);
                 }
             }
         }
-        List<Service> services = visible.services().values().stream()
+        List<UsageReport.Service> services = visible.services().values().stream()
                 .sorted(Comparator.comparing(DisplayFormat::serviceName))
+                .map(service -> describeService(visible, service, byService.getOrDefault(service.getId(), List.of())))
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.array("Nodes", nodes, UsageEndpoints::writeNode);
-            out.array(
-                    "Services",
-                    services,
-                    (item, service) ->
-                            writeService(item, visible, service, byService.getOrDefault(service.getId(), List.of())));
-            if (call.flag("tasks")) {
-                out.array("Tasks", tasks, UsageEndpoints::writeTask);
-            }
-        }));
+        return new UsageReport(
+                nodes.stream().map(UsageEndpoints::describeNode).toList(), services, query.tasks() ? tasks : null);
     }
 
     private static List<NodeResult> ask(ClusterAccess cluster, ClusterState visible) throws InterruptedException {
@@ -136,7 +131,8 @@ public final class UsageEndpoints {
     }
 
     private static NodeResult ask(ClusterAccess cluster, Node node) throws IOException, InterruptedException {
-        ByteString response = NodeRequests.send(cluster, node, "GET", LocalUsageEndpoint.PATH, ByteString.EMPTY);
+        ByteString response =
+                NodeRequests.send(cluster, node, "GET", UsageCalls.CURRENT.at().uri(), ByteString.EMPTY);
         return new NodeResult(node, NodeUsage.parseFrom(response), "");
     }
 
@@ -152,53 +148,41 @@ public final class UsageEndpoints {
                 : null;
     }
 
-    private static void writeNode(JsonOut out, NodeResult result) {
-        out.text("ID", result.node().getId());
-        out.text("Name", DisplayFormat.name(result.node()));
-        if (!result.error().isEmpty()) {
-            out.text("Error", result.error());
-            return;
-        }
-        NodeUsage usage = result.usage();
-        out.object("Host", host -> {
-            host.number("CPUs", usage.getCpus());
-            host.ratio("CPU", rounded(usage.getCpu()));
-            host.unsigned("MemoryBytes", usage.getMemoryBytes());
-            host.unsigned("MemoryUsedBytes", usage.getMemoryUsedBytes());
-            host.unsigned("DiskBytes", usage.getDiskBytes());
-            host.unsigned("DiskUsedBytes", usage.getDiskUsedBytes());
-            if (usage.hasTemperatureCelsius()) {
-                host.ratio("Temperature", rounded(usage.getTemperatureCelsius()));
-            }
-        });
+    private static UsageReport.Node describeNode(NodeResult result) {
+        return new UsageReport.Node(
+                result.node().getId(),
+                DisplayFormat.name(result.node()),
+                result.error(),
+                result.error().isEmpty() ? describeHost(result.usage()) : null);
     }
 
-    private static void writeService(JsonOut out, ClusterState visible, Service service, List<TaskUsage> tasks) {
-        out.text("ID", service.getId());
-        out.text("Name", DisplayFormat.serviceName(service));
-        out.number("Tasks", tasks.size());
-        out.number(
-                "Running",
-                visible.tasksOfService(service.getId()).stream()
-                        .filter(task -> task.getStatus().getState() == TaskState.RUNNING
-                                && !TaskStates.isStopped(visible, task))
-                        .count());
-        out.ratio("CPU", rounded(tasks.stream().mapToDouble(TaskUsage::getCpu).sum()));
-        out.unsigned(
-                "MemoryBytes",
+    private static UsageReport.Host describeHost(NodeUsage usage) {
+        return new UsageReport.Host(
+                usage.getCpus(),
+                rounded(usage.getCpu()),
+                usage.getMemoryBytes(),
+                usage.getMemoryUsedBytes(),
+                usage.getDiskBytes(),
+                usage.getDiskUsedBytes(),
+                usage.hasTemperatureCelsius() ? rounded(usage.getTemperatureCelsius()) : null);
+    }
+
+    private static UsageReport.Service describeService(ClusterState visible, Service service, List<TaskUsage> tasks) {
+        long running = visible.tasksOfService(service.getId()).stream()
+                .filter(task ->
+                        task.getStatus().getState() == TaskState.RUNNING && !TaskStates.isStopped(visible, task))
+                .count();
+        return new UsageReport.Service(
+                service.getId(),
+                DisplayFormat.serviceName(service),
+                tasks.size(),
+                running,
+                rounded(tasks.stream().mapToDouble(TaskUsage::getCpu).sum()),
                 tasks.stream().mapToLong(TaskUsage::getMemoryBytes).sum());
     }
 
-    private static void writeTask(JsonOut out, TaskResult result) {
-        out.text("ID", result.task().getId());
-        out.text("ServiceID", result.task().getServiceId());
-        out.text("NodeID", result.task().getNodeId());
-        out.ratio("CPU", rounded(result.usage().getCpu()));
-        out.unsigned("MemoryBytes", result.usage().getMemoryBytes());
-    }
-
     /** The result is finite, whatever a node has sent. */
-    private static float rounded(double value) {
-        return Math.round(value * 1000) / 1000f;
+    private static double rounded(double value) {
+        return Math.round(value * 1000) / 1000.0;
     }
 }

@@ -6,10 +6,10 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.finding.Finding;
 import io.skep.control.command.FloatingAddressCommands;
 import io.skep.control.explain.FloatingAddressStatus;
 import io.skep.control.explain.QuorumStatus;
-import io.skep.control.explain.StatusFinding;
 import io.skep.control.model.Lookups;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
@@ -65,7 +65,7 @@ public final class FloatingAddressEndpoints {
         return Reply.json(JsonOut.object(out -> {
             out.text("Address", status.address());
             out.text("Holder", status.holder());
-            out.text("Problem", status.finding().map(StatusFinding::message).orElse(""));
+            out.text("Problem", status.finding().map(Finding::message).orElse(""));
             out.array("Managers", status.managers(), (item, manager) -> {
                 item.text("ID", manager.id());
                 item.text("Name", manager.name());

@@ -9,6 +9,8 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ClusterJson;
 import io.skep.api.json.NodeJson;
+import io.skep.apitypes.None;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.node.SwarmNode;
@@ -47,7 +49,7 @@ public final class SwarmEndpoints {
         router.add("POST", "/swarm/update", this::update);
         router.add("GET", "/swarm/unlockkey", this::unlockKey);
         router.add("POST", "/swarm/unlock", this::unlock);
-        router.add("POST", "/skep/network/rotate-keys", this::rotateNetworkKeys);
+        router.add(StatusRoutes.ROTATE_NETWORK_KEYS, _ -> rotateNetworkKeys());
     }
 
     private Cluster cluster() {
@@ -139,14 +141,14 @@ public final class SwarmEndpoints {
         return Reply.empty(200);
     }
 
-    private Reply rotateNetworkKeys(Call call) {
+    private None rotateNetworkKeys() {
         Cluster cluster = cluster();
         clusterProvider.execute(command -> command.setUpdateCluster(UpdateClusterRequest.newBuilder()
                 .setClusterId(cluster.getId())
                 .setClusterVersion(cluster.getMeta().getVersion())
                 .setSpec(cluster.getSpec())
                 .setRotation(KeyRotation.newBuilder().setNetworkKeys(true))));
-        return Reply.json(JsonOut.object(out -> {}));
+        return None.NONE;
     }
 
     /** Generates a root CA for a rotation if the user supplied none, and rejects a supplied one that cannot sign. */

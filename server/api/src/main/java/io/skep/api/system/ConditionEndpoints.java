@@ -1,9 +1,10 @@
 package io.skep.api.system;
 
 import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.status.ConditionList;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.ControlCharacters;
 import io.skep.common.NodeCondition;
 import io.skep.control.explain.ClusterConditions;
@@ -25,6 +26,9 @@ import java.util.List;
 public final class ConditionEndpoints {
     private static final int WARNINGS_MAX = 20;
 
+    /** A node may report a time that RFC 3339 cannot express. */
+    private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
+
     private final SwarmNode node;
 
     /** A condition and the name of its node, which is empty for this node. */
@@ -36,9 +40,9 @@ public final class ConditionEndpoints {
 
     public void addTo(Router router) {
         router.add(
-                "GET",
-                "/skep/conditions",
-                _ -> Reply.json(JsonOut.object(out -> out.array("Conditions", entries(), ConditionEndpoints::write))));
+                StatusRoutes.CONDITIONS,
+                _ -> new ConditionList(
+                        entries().stream().map(ConditionEndpoints::describe).toList()));
     }
 
     List<String> warnings() {
@@ -77,16 +81,16 @@ public final class ConditionEndpoints {
         return entries;
     }
 
-    private static void write(JsonOut out, Entry entry) {
+    private static ConditionList.Condition describe(Entry entry) {
         NodeConditionReport condition = entry.condition();
-        out.textOrOmit("Node", entry.node());
-        out.text("Type", condition.getType());
-        out.text("Subject", condition.getSubject());
-        out.text("Message", condition.getMessage());
-        out.text("Fix", condition.getFix());
-        if (condition.hasSince()) {
-            long seconds = Math.clamp(condition.getSince().getSeconds(), 0, Instant.MAX.getEpochSecond());
-            out.text("Since", Instant.ofEpochSecond(seconds).toString());
-        }
+        long seconds = Math.clamp(condition.getSince().getSeconds(), 0, LATEST.getEpochSecond());
+        return new ConditionList.Condition(
+                FindingCode.ofCondition(condition.getType()),
+                entry.node(),
+                condition.getType(),
+                condition.getSubject(),
+                condition.getMessage(),
+                condition.getFix(),
+                condition.hasSince() ? Instant.ofEpochSecond(seconds) : null);
     }
 }

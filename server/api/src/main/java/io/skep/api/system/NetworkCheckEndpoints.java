@@ -4,10 +4,9 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.backend.TaskNames;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.status.NetworkCheckReport;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
 import io.skep.manager.ClusterAccess;
@@ -47,12 +46,12 @@ public final class NetworkCheckEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/network/check", this::check);
+        router.add(StatusRoutes.NETWORK_CHECK, call -> check(call.query()));
     }
 
-    private Reply check(Call call) throws IOException, InterruptedException {
-        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds(call.query("wait")));
-        String scope = call.query("scope").isEmpty() ? "host" : call.query("scope");
+    private NetworkCheckReport check(NetworkCheckReport.Query query) throws IOException, InterruptedException {
+        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds(query.waitSeconds()));
+        String scope = query.scope().isEmpty() ? "host" : query.scope();
         if (!List.of("host", "paths", "all").contains(scope)) {
             throw new ApiException(400, "invalid scope \"" + scope + "\": expected host, paths or all");
         }
@@ -63,20 +62,18 @@ public final class NetworkCheckEndpoints {
         List<Difference> differences = scope.equals("paths")
                 ? List.of()
                 : retryUntilClean(() -> engineProvider.engine().networkDifferences(allocatedAddresses()), until);
-        return Reply.json(JsonOut.object(out -> {
-            out.array("Differences", differences, (item, each) -> {
-                item.text("Where", each.subject());
-                item.text("What", each.problem());
-                item.text("WayOut", each.fix());
-            });
-            if (!scope.equals("host")) {
-                out.array("Paths", paths, (item, each) -> {
-                    item.text("Address", each.subject());
-                    item.text("Message", each.message());
-                    item.texts("Fix", each.fix().lines().toList());
-                });
-            }
-        }));
+        return new NetworkCheckReport(
+                differences.stream()
+                        .map(each -> new NetworkCheckReport.Difference(each.subject(), each.problem(), each.fix()))
+                        .toList(),
+                scope.equals("host")
+                        ? null
+                        : paths.stream()
+                                .map(each -> new NetworkCheckReport.BlockedPath(
+                                        each.subject(),
+                                        each.message(),
+                                        each.fix().lines().toList()))
+                                .toList());
     }
 
     private interface Check<T> {

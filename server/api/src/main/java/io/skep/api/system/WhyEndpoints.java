@@ -4,15 +4,12 @@ import com.google.protobuf.Message;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.json.HintJson;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.status.Explanation;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.EditDistance;
 import io.skep.control.explain.Explainer;
-import io.skep.control.explain.Explanation;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Node;
@@ -51,26 +48,26 @@ public final class WhyEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/why/{name...}", this::explain);
+        router.add(
+                StatusRoutes.WHY,
+                call -> explain(call.path("name"), call.query().type()));
     }
 
-    private Reply explain(Call call) {
-        String type = call.query("type");
+    private Explanation explain(String name, String type) {
         if (!TYPES.contains(type)) {
             throw new ApiException(400, "invalid type \"" + type + "\": expected service, task or node");
         }
         ClusterState state = clusterProvider.cluster().read();
         ClusterState visible = authorizedView.apply(state);
-        Object found = find(visible, type, call.path("name"));
+        Object found = find(visible, type, name);
         Explainer explainer =
                 new Explainer(state, visible, clusterProvider.cluster().now());
-        return json(
-                switch (found) {
-                    case Service service -> explainer.explain(unfiltered(state, Kind.SERVICE, service));
-                    case Task task -> explainer.explain(unfiltered(state, Kind.TASK, task));
-                    default -> explainer.explain(unfiltered(state, Kind.NODE, (Node) found));
-                },
-                hint -> callerHints.apply(state, hint));
+        Explanation explanation = switch (found) {
+            case Service service -> explainer.explain(unfiltered(state, Kind.SERVICE, service));
+            case Task task -> explainer.explain(unfiltered(state, Kind.TASK, task));
+            default -> explainer.explain(unfiltered(state, Kind.NODE, (Node) found));
+        };
+        return explanation.withHints(hint -> callerHints.apply(state, hint));
     }
 
     /** Returns the complete object, because the caller's view may omit the fields in which its versions differ. */
@@ -113,27 +110,5 @@ public final class WhyEndpoints {
                 .forEach(service -> names.add(service.getSpec().getAnnotations().getName()));
         state.nodes().values().forEach(node -> names.add(ObjectLookup.nodeName(node)));
         return names.isEmpty() ? "" : "; did you mean " + EditDistance.closest(name, names.stream()) + "?";
-    }
-
-    private static Reply json(Explanation explanation, UnaryOperator<Hint> adapt) {
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Kind", explanation.kind());
-            out.text("ID", explanation.id());
-            out.text("Name", explanation.name());
-            out.text("Summary", explanation.summary());
-            out.array("Findings", explanation.findings(), (item, finding) -> write(item, finding, adapt));
-        }));
-    }
-
-    private static void write(JsonOut out, Explanation.Finding finding, UnaryOperator<Hint> adapt) {
-        out.texts("Subjects", finding.subjects());
-        out.number("More", finding.more());
-        out.text("Text", finding.text());
-        out.array("Nodes", finding.rejections(), (place, value) -> {
-            place.texts("Names", value.names());
-            place.number("More", value.more());
-            place.texts("Reasons", value.reasons());
-        });
-        HintJson.write(out, finding.hints().stream().map(adapt).toList());
     }
 }

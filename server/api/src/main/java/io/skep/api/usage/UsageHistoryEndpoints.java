@@ -1,16 +1,17 @@
 package io.skep.api.usage;
 
 import com.google.protobuf.ByteString;
-import io.netty.handler.codec.http.QueryStringEncoder;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.NodeRequests;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.usage.NodeUsageQuery;
+import io.skep.apitypes.usage.UsageCalls;
+import io.skep.apitypes.usage.UsageHistoryReport;
+import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.NodeCapabilities;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * {@code /skep/usage/history}: asks the nodes for their usage history, and adds up the series that the caller may see.
  */
 public final class UsageHistoryEndpoints {
-    private static final String NODE_PATH = "/skep/local-usage/history";
+
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int STEPS_MAX = 360;
     private static final List<Integer> STEP_SECONDS =
@@ -61,18 +63,17 @@ public final class UsageHistoryEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/usage/history", this::history);
+        router.add(UsageRoutes.HISTORY, call -> history(call.query()));
     }
 
     /** Adds a node's side, which only node calls reach. */
     public static void addToNode(Router router, UsageHistory history) {
-        router.add("GET", NODE_PATH, call -> {
+        router.add(UsageCalls.HISTORY, Router.InputMode.WHOLE, call -> {
+            NodeUsageQuery query = call.query();
             UsageGrid grid = new UsageGrid(
-                    Long.parseLong(call.query("start")),
-                    Integer.parseInt(call.query("step")),
-                    Integer.parseInt(call.query("steps")));
-            String kind = call.query("kind");
-            String name = call.query("name");
+                    Long.parseLong(query.start()), Integer.parseInt(query.step()), Integer.parseInt(query.steps()));
+            String kind = query.kind();
+            String name = query.name();
             history.readInto(
                     grid,
                     subject -> subject.getKind().equals(kind)
@@ -82,20 +83,20 @@ public final class UsageHistoryEndpoints {
         });
     }
 
-    private Reply history(Call call) throws InterruptedException {
+    private UsageHistoryReport history(UsageHistoryReport.Query query) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
         ClusterState state = cluster.lastKnownState();
         CallerPermissions rights = permissions.get();
         ClusterState visible = AuthorizedView.of(state, rights);
-        String kind = call.query("kind").isEmpty() ? UsageSampler.NODE : call.query("kind");
-        String name = call.query("name");
+        String kind = query.kind().isEmpty() ? UsageSampler.NODE : query.kind();
+        String name = query.name();
         boolean ofNodes = kind.equals(UsageSampler.NODE);
         List<Node> nodes = ofNodes && !name.isEmpty()
                 ? List.of(ObjectLookup.find(visible, Kind.NODE, name))
                 : List.copyOf((ofNodes ? visible : state).nodes().values());
 
-        int range = rangeSeconds(call.query("range"));
-        int step = call.flag("daily")
+        int range = rangeSeconds(query.range());
+        int step = query.daily()
                 ? UsageFile.DAY_SECONDS
                 : STEP_SECONDS.stream()
                         .filter(each -> range <= each * STEPS_MAX)
@@ -103,10 +104,15 @@ public final class UsageHistoryEndpoints {
                         .orElseThrow();
         int steps = Math.ceilDiv(range, step) + 1;
         long start = (cluster.now().getEpochSecond() / step - steps + 1) * step;
-        QueryStringEncoder query = new QueryStringEncoder(NODE_PATH);
-        Map.of("kind", kind, "name", ofNodes ? "" : name, "start", start, "step", step, "steps", steps)
-                .forEach((key, value) -> query.addParam(key, String.valueOf(value)));
-        String uri = query.toString();
+        String uri = UsageCalls.HISTORY
+                .at()
+                .withQuery(new NodeUsageQuery(
+                        kind,
+                        ofNodes ? "" : name,
+                        Long.toString(start),
+                        Integer.toString(step),
+                        Integer.toString(steps)))
+                .uri();
 
         UsageTotals totals = new UsageTotals(new UsageGrid(start, step, steps), rights, visible);
         List<Optional<String>> problems = ParallelCalls.run(
@@ -122,7 +128,7 @@ public final class UsageHistoryEndpoints {
                 warnings.add((node == null ? "a node" : "node " + DisplayFormat.name(node)) + " " + problem);
             }
         }
-        return reply(totals.toBlock(), warnings);
+        return report(totals.toBlock(), warnings);
     }
 
     private static int rangeSeconds(String text) {
@@ -150,7 +156,7 @@ public final class UsageHistoryEndpoints {
         return "";
     }
 
-    private static Reply reply(UsageBlock block, List<String> problems) {
+    private static UsageHistoryReport report(UsageBlock block, List<String> problems) {
         Set<String> warnings = new TreeSet<>(problems);
         if (block.getTruncated()) {
             warnings.add("only " + UsageGrid.SUBJECTS_MAX + " series are included; select one by its name");
@@ -158,25 +164,23 @@ public final class UsageHistoryEndpoints {
         List<UsageSeries> sorted = block.getSeriesList().stream()
                 .sorted(Comparator.comparing(series -> series.getSubject().getName()))
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Start", Instant.ofEpochSecond(block.getStartEpochSecond()).toString());
-            out.number("StepSeconds", block.getStepSeconds());
-            out.array("Series", sorted, UsageHistoryEndpoints::write);
-            out.texts("Warnings", warnings);
-        }));
+        return new UsageHistoryReport(
+                Instant.ofEpochSecond(block.getStartEpochSecond()),
+                block.getStepSeconds(),
+                sorted.stream().map(UsageHistoryEndpoints::describe).toList(),
+                List.copyOf(warnings));
     }
 
-    private static void write(JsonOut out, UsageSeries series) {
-        out.text("Name", series.getSubject().getName());
-        out.textOrOmit("Stack", series.getSubject().getStack());
-        out.object("Metrics", metrics -> {
-            for (UsageMetric metric : series.getMetricsList()) {
-                List<@Nullable Double> values = new ArrayList<>();
-                for (float value : metric.getValuesList()) {
-                    values.add(Float.isFinite(value) ? Math.rint(value * 1000.0) / 1000 : null);
-                }
-                metrics.tree(metric.getName(), values);
+    private static UsageHistoryReport.Series describe(UsageSeries series) {
+        Map<String, List<@Nullable Double>> metrics = new LinkedHashMap<>();
+        for (UsageMetric metric : series.getMetricsList()) {
+            List<@Nullable Double> values = new ArrayList<>();
+            for (float value : metric.getValuesList()) {
+                values.add(Float.isFinite(value) ? Math.rint(value * 1000.0) / 1000 : null);
             }
-        });
+            metrics.put(metric.getName(), values);
+        }
+        return new UsageHistoryReport.Series(
+                series.getSubject().getName(), series.getSubject().getStack(), metrics);
     }
 }

@@ -1,10 +1,10 @@
 package io.skep.backup.mount;
 
+import io.skep.apitypes.finding.Hint;
 import io.skep.backup.mount.MountStatus.Protection;
 import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.volume.BackupLabels;

@@ -1,8 +1,8 @@
 package io.skep.backup.mount;
 
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explanation.Hint;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.BackupLabels;

@@ -1,6 +1,6 @@
 package io.skep.backup.mount;
 
-import io.skep.control.explain.Explanation.Hint;
+import io.skep.apitypes.finding.Hint;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
-import io.skep.common.adopt.AdoptionFinding;
+import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.StateExport;
@@ -158,7 +158,7 @@ class AdoptionCheckTest {
         AdoptionCheck.ManagerHost host = new AdoptionCheck.ManagerHost(
                 manager.getId(), Path.of("/var/lib/docker"), List.of("json-file"), List.of("sshfs:latest"));
         return AdoptionCheck.run(state, List.of(dockerOnlyObjects), host).stream()
-                .map(AdoptionFinding::line)
+                .map(AdoptionFindings::line)
                 .toList();
     }
 }

@@ -2,7 +2,7 @@ package io.skep.backup.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.control.explain.Explanation.Hint;
+import io.skep.apitypes.finding.Hint;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

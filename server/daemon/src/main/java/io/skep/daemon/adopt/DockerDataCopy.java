@@ -1,10 +1,12 @@
 package io.skep.daemon.adopt;
 
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.finding.AdoptionFindings;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.AdoptionFinding;
 import io.skep.engine.Engine;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.CreateVolume;
@@ -106,7 +108,7 @@ final class DockerDataCopy {
     }
 
     /** Creates the local networks with their subnets. Docker's bridges must be gone. */
-    static void networks(Engine engine, DockerHostRecord docker, Consumer<AdoptionFinding> report) {
+    static void networks(Engine engine, DockerHostRecord docker, Consumer<Finding> report) {
         List<JsonView> networks = new ArrayList<>(docker.localNetworks());
         networks.sort(Comparator.comparing(network -> !isConfigOnly(network)));
         for (JsonView network : networks) {
@@ -123,7 +125,8 @@ final class DockerDataCopy {
                         .create(RecordJson.read(request, CreateNetwork.getDefaultInstance(), ApiVersion.NEWEST));
             } catch (EngineException e) {
                 if (e.kind() != EngineException.Kind.CONFLICT) {
-                    report.accept(AdoptionFinding.warning(
+                    report.accept(AdoptionFindings.warning(
+                            FindingCode.ADOPTION_NETWORK_NOT_COPIED,
                             "local network " + network.text("Name") + " is not taken over: " + e.text()));
                 }
             }

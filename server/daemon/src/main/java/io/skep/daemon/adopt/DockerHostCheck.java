@@ -1,12 +1,13 @@
 package io.skep.daemon.adopt;
 
-import static io.skep.common.adopt.AdoptionFinding.blocker;
-import static io.skep.common.adopt.AdoptionFinding.note;
-import static io.skep.common.adopt.AdoptionFinding.warning;
+import static io.skep.apitypes.finding.AdoptionFindings.blocker;
+import static io.skep.apitypes.finding.AdoptionFindings.note;
+import static io.skep.apitypes.finding.AdoptionFindings.warning;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.AdoptionFinding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,41 +21,50 @@ final class DockerHostCheck {
     private static final int DOCKER_MAJOR_MAX = 29;
 
     private final DockerHostRecord docker;
-    private final List<AdoptionFinding> findings = new ArrayList<>();
+    private final List<Finding> findings = new ArrayList<>();
 
     private DockerHostCheck(DockerHostRecord docker) {
         this.docker = docker;
     }
 
-    static List<AdoptionFinding> run(DockerHostRecord docker, List<String> managedPlugins, Path dataRoot)
+    static List<Finding> run(DockerHostRecord docker, List<String> managedPlugins, Path dataRoot)
             throws IOException, InterruptedException {
         DockerHostCheck check = new DockerHostCheck(docker);
         check.findings.addAll(checkEngine(docker.info()));
         check.checkFlags();
         check.checkSkep(dataRoot);
         check.checkData(dataRoot);
-        managedPlugins.forEach(plugin -> check.findings.add(warning("plugin " + plugin + " stops with Docker")));
+        managedPlugins.forEach(plugin -> check.findings.add(
+                warning(FindingCode.ADOPTION_PLUGIN_STOPS, "plugin " + plugin + " stops with Docker")));
         return check.findings;
     }
 
-    static List<AdoptionFinding> checkEngine(JsonView info) {
-        List<AdoptionFinding> findings = new ArrayList<>();
+    static List<Finding> checkEngine(JsonView info) {
+        List<Finding> findings = new ArrayList<>();
         String version = info.text("ServerVersion");
         int major = version.matches("\\d{1,4}\\..*") ? Integer.parseInt(version.split("\\.", 2)[0]) : 0;
         if (major < DOCKER_MAJOR_MIN || major > DOCKER_MAJOR_MAX) {
-            findings.add(blocker("Docker " + version + " is not supported: expected 20.10 to " + DOCKER_MAJOR_MAX));
+            findings.add(blocker(
+                    FindingCode.ADOPTION_DOCKER_VERSION,
+                    "Docker " + version + " is not supported: expected 20.10 to " + DOCKER_MAJOR_MAX));
         }
         if (info.list("SecurityOptions").stream()
                 .anyMatch(option -> option.text().equals("name=userns"))) {
-            findings.add(blocker("Docker remaps user namespaces, so the files in its volumes have other owners than"
-                    + " they need under Skep"));
+            findings.add(blocker(
+                    FindingCode.ADOPTION_USER_NAMESPACES,
+                    "Docker remaps user namespaces, so the files in its volumes have other owners than"
+                            + " they need under Skep"));
         }
         if (!info.list("Plugins", "Authorization").isEmpty()) {
-            findings.add(blocker("Docker has an authorization plugin, which Skep would not enforce; remove it"));
+            findings.add(blocker(
+                    FindingCode.ADOPTION_AUTHORIZATION_PLUGIN,
+                    "Docker has an authorization plugin, which Skep would not enforce; remove it"));
         }
         if (info.text("FirewallBackend", "Driver").startsWith("nftables")) {
-            findings.add(blocker("Docker uses its nftables backend, whose rules would stay and divert published ports;"
-                    + " set firewall-backend to iptables, and restart Docker"));
+            findings.add(blocker(
+                    FindingCode.ADOPTION_NFTABLES_BACKEND,
+                    "Docker uses its nftables backend, whose rules would stay and divert published ports;"
+                            + " set firewall-backend to iptables, and restart Docker"));
         }
         return findings;
     }
@@ -64,7 +74,9 @@ final class DockerHostCheck {
         // Skep's package leaves the socket to Docker only if systemd holds it.
         if (pid.equals("0")
                 || !EngineUnits.property("docker.socket", "ActiveState").equals("active")) {
-            findings.add(blocker("Docker does not run with the systemd units docker.service and docker.socket"));
+            findings.add(blocker(
+                    FindingCode.ADOPTION_SYSTEMD_UNITS,
+                    "Docker does not run with the systemd units docker.service and docker.socket"));
             return;
         }
         String flags = Files.readString(Path.of("/proc", pid, "cmdline"))
@@ -73,20 +85,26 @@ final class DockerHostCheck {
                 .replaceAll(" (-H|--host)[ =](fd|unix)://\\S*| --(containerd|data-root)[ =]\\S+", "")
                 .strip();
         if (!flags.isEmpty()) {
-            findings.add(warning("dockerd's flags are not taken over; put what you need of them into"
-                    + " /etc/skep/daemon.json: " + flags));
+            findings.add(warning(
+                    FindingCode.ADOPTION_FLAGS_IGNORED,
+                    "dockerd's flags are not taken over; put what you need of them into" + " /etc/skep/daemon.json: "
+                            + flags));
         }
     }
 
     private void checkSkep(Path dataRoot) throws IOException, InterruptedException {
         if (EngineUnits.property("skepd.service", "ActiveState").equals("active")
                 || Files.exists(Path.of("/etc/systemd/system/skepd.socket.d/beside-docker.conf"))) {
-            findings.add(blocker("Skep is set up to run beside Docker; stop skepd and remove beside-docker.conf"));
+            findings.add(blocker(
+                    FindingCode.ADOPTION_BESIDE_DOCKER,
+                    "Skep is set up to run beside Docker; stop skepd and remove beside-docker.conf"));
         }
         for (String used : List.of("swarm/certificates", "engine/volumes", "engine/containers")) {
             if (hasEntries(dataRoot.resolve(used))) {
-                findings.add(blocker(dataRoot.resolve(used) + " has data of an earlier Skep; move the contents of "
-                        + dataRoot + " away"));
+                findings.add(blocker(
+                        FindingCode.ADOPTION_DATA_ROOT_IN_USE,
+                        dataRoot.resolve(used) + " has data of an earlier Skep; move the contents of " + dataRoot
+                                + " away"));
             }
         }
     }
@@ -106,6 +124,7 @@ final class DockerHostCheck {
             if (container.text("State").equals("running")
                     && container.text("Labels", "com.docker.swarm.task.id").isEmpty()) {
                 findings.add(warning(
+                        FindingCode.ADOPTION_CONTAINER_STOPS,
                         "container " + container.list("Names").getFirst().text().substring(1)
                                 + " is not part of a service and stops with Docker; create it again afterwards"));
             }
@@ -117,9 +136,12 @@ final class DockerHostCheck {
         for (JsonView volume : docker.volumes()) {
             String name = "volume " + volume.text("Name");
             if (!DockerDataCopy.isLocal(volume)) {
-                findings.add(warning(name + " belongs to the plugin " + volume.text("Driver") + " and is not copied"));
+                findings.add(warning(
+                        FindingCode.ADOPTION_VOLUME_NOT_COPIED,
+                        name + " belongs to the plugin " + volume.text("Driver") + " and is not copied"));
             } else if (!volume.text("Options", "size").isEmpty()) {
-                findings.add(blocker(name + " has a size quota, which Skep does not support"));
+                findings.add(blocker(
+                        FindingCode.ADOPTION_VOLUME_QUOTA, name + " has a size quota, which Skep does not support"));
             }
         }
         // Skep stores each layer packed and unpacked.
@@ -129,12 +151,16 @@ final class DockerHostCheck {
             existing = existing.resolve("..").normalize();
         }
         long free = Files.getFileStore(existing).getUsableSpace();
-        findings.add(note("images to copy: " + usage.list("Images").size() + " ("
-                + ByteSizes.format(usage.number("LayersSize")) + "); volumes: "
-                + docker.volumes().size() + " (" + ByteSizes.format(volumeBytes) + ")"));
+        findings.add(note(
+                FindingCode.ADOPTION_COPY_SIZE,
+                "images to copy: " + usage.list("Images").size() + " ("
+                        + ByteSizes.format(usage.number("LayersSize")) + "); volumes: "
+                        + docker.volumes().size() + " (" + ByteSizes.format(volumeBytes) + ")"));
         if (needed > free) {
-            findings.add(blocker("the copies need " + ByteSizes.format(needed) + ", but " + dataRoot + " has only "
-                    + ByteSizes.format(free) + " free; remove unused images and volumes, or add space"));
+            findings.add(blocker(
+                    FindingCode.ADOPTION_DISK_LOW,
+                    "the copies need " + ByteSizes.format(needed) + ", but " + dataRoot + " has only "
+                            + ByteSizes.format(free) + " free; remove unused images and volumes, or add space"));
         }
     }
 }

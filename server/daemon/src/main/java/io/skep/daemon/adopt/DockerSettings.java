@@ -1,9 +1,11 @@
 package io.skep.daemon.adopt;
 
+import io.skep.apitypes.finding.AdoptionFindings;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.certs.TextDecoder;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.AdoptionFinding;
 import io.skep.config.Configuration;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;
@@ -31,7 +33,7 @@ final class DockerSettings {
 
     private final Path skepFile;
     private final Map<String, @Nullable Object> merged;
-    private final List<AdoptionFinding> findings = new ArrayList<>();
+    private final List<Finding> findings = new ArrayList<>();
     private Configuration configuration;
 
     /** Merges the files without writing anything. Docker's info supplies the settings that may have come from flags. */
@@ -55,8 +57,9 @@ final class DockerSettings {
         pending.keySet().removeAll(NOT_COPIED);
         pending.keySet().removeAll(merged.keySet());
         addSupported(pending)
-                .forEach((key, reason) -> findings.add(
-                        AdoptionFinding.warning("Docker's setting " + key + " is not taken over: " + reason)));
+                .forEach((key, reason) -> findings.add(AdoptionFindings.warning(
+                        FindingCode.ADOPTION_SETTING_IGNORED,
+                        "Docker's setting " + key + " is not taken over: " + reason)));
     }
 
     /** Reads a configuration as the systemd unit's daemon does. */
@@ -71,7 +74,7 @@ final class DockerSettings {
         return configuration;
     }
 
-    List<AdoptionFinding> findings() {
+    List<Finding> findings() {
         return findings;
     }
 

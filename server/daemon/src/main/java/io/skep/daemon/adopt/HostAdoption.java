@@ -1,5 +1,8 @@
 package io.skep.daemon.adopt;
 
+import io.skep.apitypes.finding.AdoptionFindings;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.backup.adopt.AdoptedCluster;
 import io.skep.backup.adopt.AdoptionCheck;
 import io.skep.backup.adopt.DockerCredentials;
@@ -10,7 +13,6 @@ import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.EngineException;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.AdoptionFinding;
 import io.skep.common.adopt.AdoptionStage;
 import io.skep.config.Configuration;
 import io.skep.engine.Engine;
@@ -49,9 +51,9 @@ public final class HostAdoption {
 
     private final OfflineEngine engine;
     private final @Nullable UnlockKey unlockKey;
-    private final Consumer<AdoptionFinding> report;
+    private final Consumer<Finding> report;
 
-    public HostAdoption(OfflineEngine engine, @Nullable UnlockKey unlockKey, Consumer<AdoptionFinding> report) {
+    public HostAdoption(OfflineEngine engine, @Nullable UnlockKey unlockKey, Consumer<Finding> report) {
         this.engine = engine;
         this.unlockKey = unlockKey;
         this.report = report;
@@ -94,7 +96,8 @@ public final class HostAdoption {
                                     credentials.node().identity().nodeId(), docker.root(), LogDrivers.ALL, plugins))
                     .forEach(report);
         } catch (IOException | CredentialException e) {
-            report.accept(AdoptionFinding.blocker(String.valueOf(e.getMessage())));
+            report.accept(
+                    AdoptionFindings.blocker(FindingCode.ADOPTION_SWARM_UNREADABLE, String.valueOf(e.getMessage())));
         }
         DockerSettings settings = new DockerSettings(DOCKER_SETTINGS, docker.info(), SKEP_SETTINGS);
         settings.findings().forEach(report);
@@ -202,19 +205,24 @@ public final class HostAdoption {
         DockerCredentials credentials = DockerCredentials.read(swarm, unlockKey);
         var _ = DockerSwarm.read(swarm, credentials);
         if (credentials.node().leaf().getNotAfter().toInstant().isBefore(Instant.now())) {
-            report.accept(AdoptionFinding.blocker("Docker's manager certificate has expired since the adoption"));
+            report.accept(AdoptionFindings.blocker(
+                    FindingCode.ADOPTION_UNDO_CERTIFICATE_EXPIRED,
+                    "Docker's manager certificate has expired since the adoption"));
         }
         if (stage() == AdoptionStage.CONVERTED) {
             Path skep = DockerSettings.load(SKEP_SETTINGS).dataRoot().resolve("swarm");
             if (!DockerCredentials.root(skep).equals(credentials.node().root())) {
-                report.accept(AdoptionFinding.blocker(
+                report.accept(AdoptionFindings.blocker(
+                        FindingCode.ADOPTION_UNDO_CA_ROTATED,
                         "the root CA was rotated since the adoption, so no worker would trust Docker's manager"));
             }
         }
         Instant stopped = Files.getLastModifiedTime(RECORD).toInstant();
         if (stopped.plus(AdoptedCluster.UNDO_PERIOD).isBefore(Instant.now())) {
-            report.accept(AdoptionFinding.warning("the network keys were rotated since the adoption on "
-                    + stopped.truncatedTo(ChronoUnit.SECONDS) + "; restart Docker on each worker afterwards"));
+            report.accept(AdoptionFindings.warning(
+                    FindingCode.ADOPTION_UNDO_KEYS_ROTATED,
+                    "the network keys were rotated since the adoption on " + stopped.truncatedTo(ChronoUnit.SECONDS)
+                            + "; restart Docker on each worker afterwards"));
         }
     }
 
@@ -230,7 +238,9 @@ public final class HostAdoption {
             try {
                 engine.use(DockerSettings.load(SKEP_SETTINGS), Engine::networks);
             } catch (IOException | EngineException e) {
-                report.accept(AdoptionFinding.warning("failed to clean up after the conversion: " + e.getMessage()));
+                report.accept(AdoptionFindings.warning(
+                        FindingCode.ADOPTION_UNDO_CLEANUP_FAILED,
+                        "failed to clean up after the conversion: " + e.getMessage()));
             }
         }
     }
@@ -261,7 +271,9 @@ public final class HostAdoption {
                 }
             }
         }
-        report.accept(AdoptionFinding.note("what was written to volumes under Skep is in " + kept + "/engine/volumes"));
+        report.accept(AdoptionFindings.note(
+                FindingCode.ADOPTION_UNDO_DATA_KEPT,
+                "what was written to volumes under Skep is in " + kept + "/engine/volumes"));
     }
 
     private void unlock() throws IOException {

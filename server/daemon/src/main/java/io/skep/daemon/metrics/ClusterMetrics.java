@@ -147,7 +147,7 @@ final class ClusterMetrics {
             Map<String, Integer> counts = new TreeMap<>();
             row.health()
                     .outages()
-                    .forEach(each -> counts.merge(each.faults().getFirst().step(), 1, Integer::sum));
+                    .forEach(each -> counts.merge(each.faults().getFirst().key(), 1, Integer::sum));
             counts.forEach((step, count) -> out.add(row.labels().and("step", step), count));
         }
         out.gauge("skep_service_healthy", "Whether skep status finds the service or job healthy");

@@ -2,8 +2,8 @@ package io.skep.daemon.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.AdoptionFinding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ class DockerSettingsTest {
                 }
                 """);
         assertThat(settings.findings())
-                .extracting(AdoptionFinding::text)
+                .extracting(Finding::message)
                 .satisfiesExactly(
                         hosts -> assertThat(hosts).contains("setting hosts", "insecure-plain-tcp"),
                         selinux -> assertThat(selinux).contains("setting selinux-enabled", "SELinux labels"));

@@ -3,8 +3,8 @@ package io.skep.daemon.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.AdoptionFinding;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +17,7 @@ class DockerVersionsTest {
     private static List<String> findings(String version, String firewall) {
         JsonView info = new JsonView(Map.of("ServerVersion", version, "FirewallBackend", Map.of("Driver", firewall)));
         return DockerHostCheck.checkEngine(info).stream()
-                .map(AdoptionFinding::line)
+                .map(AdoptionFindings::line)
                 .toList();
     }
 

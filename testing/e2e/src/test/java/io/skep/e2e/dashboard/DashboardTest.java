@@ -133,7 +133,7 @@ class DashboardTest {
         browser.type(Browser.ESCAPE);
 
         browser.press("shop_mail");
-        browser.awaitTextIn(".pair", "Diagnosis", "Last logs of shop_mail.1", "cannot reach smtp.example");
+        browser.awaitTextIn(".pair", "Finding", "Last logs of shop_mail.1", "cannot reach smtp.example");
         browser.awaitTextIn("[aria-label='Task history']", "non-zero exit (3)");
         audit.check("failed-service");
         browser.type(Browser.ESCAPE);

@@ -1,0 +1,67 @@
+package io.skep.apitypes.finding;
+
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.common.ControlCharacters;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/** Creates the findings of an adoption, and converts them to and from the output of {@code skepd adopt}. */
+public final class AdoptionFindings {
+    private static final String CODE = "code: ";
+
+    private AdoptionFindings() {}
+
+    /** The adoption does not start. */
+    public static Finding blocker(FindingCode code, String text) {
+        return new Finding(code, Severity.CRITICAL, Finding.Subject.CLUSTER, text);
+    }
+
+    /** The adoption continues, but omits something. */
+    public static Finding warning(FindingCode code, String text) {
+        return new Finding(code, Severity.WARNING, Finding.Subject.CLUSTER, text);
+    }
+
+    public static Finding note(FindingCode code, String text) {
+        return new Finding(code, Severity.NOTICE, Finding.Subject.CLUSTER, text);
+    }
+
+    public static String severityName(Severity severity) {
+        return switch (severity) {
+            case CRITICAL -> "blocker";
+            case WARNING, UNKNOWN -> "warning";
+            case NOTICE -> "note";
+        };
+    }
+
+    /** Returns a finding as one printable line. */
+    public static String line(Finding finding) {
+        return severityName(finding.severity()) + ": "
+                + ControlCharacters.escape(finding.message().replaceAll("\\s+", " "));
+    }
+
+    /** Returns a finding for the client. The code has its own line, which clients before 0.5.0 ignore. */
+    public static String encode(Finding finding) {
+        return CODE + JsonEnums.name(finding.code()) + "\n" + line(finding);
+    }
+
+    /** Reads the results of {@link #encode}, and ignores other lines. */
+    public static List<Finding> decode(String output) {
+        List<Finding> findings = new ArrayList<>();
+        FindingCode code = FindingCode.UNKNOWN;
+        for (String line : output.lines().toList()) {
+            if (line.startsWith(CODE)) {
+                code = Objects.requireNonNull(JsonEnums.find(FindingCode.class, line.substring(CODE.length())));
+            }
+            for (Severity severity : List.of(Severity.CRITICAL, Severity.WARNING, Severity.NOTICE)) {
+                String prefix = severityName(severity) + ": ";
+                if (line.startsWith(prefix)) {
+                    findings.add(new Finding(code, severity, Finding.Subject.CLUSTER, line.substring(prefix.length())));
+                    code = FindingCode.UNKNOWN;
+                }
+            }
+        }
+        return findings;
+    }
+}

@@ -1,0 +1,32 @@
+package io.skep.apitypes.notification;
+
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+import java.util.List;
+
+/** Notifications. {@code skep notify} manages the <a href="../guides/notifications.md">channels</a>. */
+public final class NotificationRoutes {
+    /** Lists the notification channels, without their credentials. */
+    public static final ApiRoute<None, None, List<ChannelSummary>> LIST =
+            ApiRoute.of("GET", "/skep/notifications").returnsList(ChannelSummary.class);
+
+    /** Adds a channel, or replaces all its settings. */
+    public static final ApiRoute<ChannelRequest.Query, ChannelRequest, ChannelChange> PUT = ApiRoute.of(
+                    "PUT", "/skep/notifications/{name}")
+            .withQuery(ChannelRequest.Query.class)
+            .takes(ChannelRequest.class)
+            .returns(ChannelChange.class);
+
+    /** Removes a channel, with its credentials and undelivered messages. */
+    public static final ApiRoute<None, None, None> REMOVE =
+            ApiRoute.of("DELETE", "/skep/notifications/{name}").returnsNoBody(204);
+
+    /**
+     * Sends a test message from this manager. A failure gives 502 with the cause, also if only some recipients were
+     * rejected.
+     */
+    public static final ApiRoute<None, None, None> TEST =
+            ApiRoute.of("POST", "/skep/notifications/{name}/test").returnsNoBody(204);
+
+    private NotificationRoutes() {}
+}

@@ -1,0 +1,5 @@
+/** Notification channels. */
+@NullMarked
+package io.skep.apitypes.notification;
+
+import org.jspecify.annotations.NullMarked;

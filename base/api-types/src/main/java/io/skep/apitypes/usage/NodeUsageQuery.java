@@ -1,0 +1,12 @@
+package io.skep.apitypes.usage;
+
+/**
+ * Selects from a node's usage history.
+ *
+ * @param kind the kind of series
+ * @param name selects one series
+ * @param start the Unix time of the first step
+ * @param step the length of a step in seconds
+ * @param steps their number
+ */
+public record NodeUsageQuery(String kind, String name, String start, String step, String steps) {}

@@ -1,0 +1,5 @@
+/** Resource usage and its history. */
+@NullMarked
+package io.skep.apitypes.usage;
+
+import org.jspecify.annotations.NullMarked;

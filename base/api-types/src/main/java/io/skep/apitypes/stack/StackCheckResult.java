@@ -1,5 +1,6 @@
 package io.skep.apitypes.stack;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.JsonView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +21,9 @@ public record StackCheckResult(
      * @param kind {@code service}, {@code network}, {@code secret} or {@code config}
      * @param name the object's name
      * @param message the error
+     * @param code the same for programs
      */
-    public record Rejection(String kind, String name, String message) {}
+    public record Rejection(String kind, String name, String message, ErrorCode code) {}
 
     /**
      * The effect on one service. A new service has only {@code Changed}.

@@ -1,14 +1,15 @@
 package io.skep.cli.service;
 
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.service.ServiceRoutes;
+import io.skep.apitypes.service.ServiceRoutes.StateQuery;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiCommand;
-import io.skep.cli.engine.ApiObjects;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -74,7 +75,12 @@ public abstract class LifecycleCommand extends ApiCommand {
     }
 
     /** Sends the action for each service in order, and waits for all. */
-    final void apply(ApiClient api, String action, @Nullable Integer timeout, List<ServiceTarget> services)
+    final void apply(
+            ApiClient api,
+            ApiRoute<StateQuery, ?, ?> route,
+            String action,
+            @Nullable Integer timeout,
+            List<ServiceTarget> services)
             throws IOException, InterruptedException {
         if (dryRun) {
             services.forEach(service -> print("Would " + action + " " + service.name()));
@@ -83,10 +89,7 @@ public abstract class LifecycleCommand extends ApiCommand {
         Set<String> earlier = new HashSet<>();
         for (ServiceTarget service : services) {
             earlier.addAll(TaskProgress.taskIds(api, service.name()));
-            api.post(
-                    "/skep" + ApiObjects.path("service", service.name()) + "/" + action
-                            + (timeout == null ? "" : "?t=" + timeout),
-                    Map.of());
+            api.call(route.at(service.name()).withQuery(new StateQuery(timeout == null ? "" : timeout.toString())));
         }
         List<String> changed = services.stream().map(ServiceTarget::name).toList();
         if (action.equals("stop")) {
@@ -122,6 +125,7 @@ public abstract class LifecycleCommand extends ApiCommand {
             // The leader holds each task until its dependencies are up.
             apply(
                     api,
+                    ServiceRoutes.START,
                     "start",
                     null,
                     ServiceOrder.stages(ServiceOrder.withStoppedDependencies(selected, all)).stream()
@@ -163,7 +167,7 @@ public abstract class LifecycleCommand extends ApiCommand {
                 }
             }
             for (List<ServiceTarget> stage : ServiceOrder.stages(selected).reversed()) {
-                apply(api, "stop", timeout, stage);
+                apply(api, ServiceRoutes.STOP, "stop", timeout, stage);
             }
         }
     }
@@ -200,7 +204,7 @@ public abstract class LifecycleCommand extends ApiCommand {
                     .toList();
             for (List<ServiceTarget> stage : ServiceOrder.stages(
                     noDependencies ? services : ServiceOrder.withStoppedDependencies(services, all))) {
-                apply(api, "restart", timeout, stage);
+                apply(api, ServiceRoutes.RESTART, "restart", timeout, stage);
             }
         }
     }

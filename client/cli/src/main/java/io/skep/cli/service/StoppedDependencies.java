@@ -1,12 +1,11 @@
 package io.skep.cli.service;
 
+import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.ApiObjects;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /** Starts the stopped services that a service depends on, without that service itself. */
@@ -30,7 +29,7 @@ public final class StoppedDependencies {
         Set<String> earlier = new HashSet<>();
         for (String name : names) {
             earlier.addAll(TaskProgress.taskIds(api, name));
-            api.post("/skep" + ApiObjects.path("service", name) + "/start", Map.of());
+            api.call(ServiceRoutes.START.at(name));
         }
         new TaskWait().await(terminal, names, "starting", name -> TaskProgress.ofStart(api, name, earlier, true));
     }

@@ -1,5 +1,6 @@
 package io.skep.cli.stack;
 
+import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.SecretInput;
@@ -136,7 +137,8 @@ final class StackFollowCommand implements Callable<Integer> {
         Map<String, Object> settings = settings();
         FollowedStackClient stack = new FollowedStackClient(daemon.api(), name);
         // An older manager would ignore the field, and deploy the default files.
-        if (!composeFiles.isEmpty() && stack.api().get("/skep/features").number("Level") < COMPOSE_FILES_LEVEL) {
+        if (!composeFiles.isEmpty()
+                && stack.api().call(ClusterRoutes.FEATURES.at()).level() < COMPOSE_FILES_LEVEL) {
             throw new IOException("--compose-file needs feature level " + COMPOSE_FILES_LEVEL
                     + " on all managers; upgrade Skep there");
         }

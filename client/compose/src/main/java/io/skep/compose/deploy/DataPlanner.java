@@ -1,5 +1,10 @@
 package io.skep.compose.deploy;
 
+import com.google.protobuf.ByteString;
+import io.skep.apitypes.rotation.RotateRequest;
+import io.skep.apitypes.rotation.RotateResponse;
+import io.skep.apitypes.rotation.RotationRoutes;
+import io.skep.apitypes.rotation.VersionUser;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackChange.Field;
@@ -11,13 +16,16 @@ import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
 /** Compares a stack's secrets and configs with those of the cluster. The manager compares the content. */
 public final class DataPlanner {
+    private static final RotateResponse NOT_COMPARED =
+            new RotateResponse("", "", 0, false, false, false, List.of(), null);
+
     private final StackApi api;
     private final String stack;
     private final Diagnostics diagnostics;
@@ -35,25 +43,35 @@ public final class DataPlanner {
     /**
      * Rotates a secret or config to the file's content if that changed; a dry run only compares. Updates no service.
      */
-    static JsonView rotate(StackApi api, StackModel.Data data, boolean dryRun) throws IOException {
-        Map<String, Object> request = new HashMap<>(content(data));
-        request.put("UpdateServices", false);
-        request.put("DryRun", dryRun);
-        return api.post("/skep" + path(data.kind(), data.name()) + "/rotate", request);
+    static RotateResponse rotate(StackApi api, StackModel.Data data, boolean dryRun) throws IOException {
+        return send(api, data.kind(), data.name(), toContent(data, false, dryRun));
     }
 
-    static Map<String, Object> content(StackModel.Data data) {
+    static RotateRequest toContent(StackModel.Data data, boolean updateServices, boolean dryRun) {
         JsonView spec = new JsonView(data.spec());
-        return Map.of(
-                "Data", spec.text("Data"),
-                "Templating", Map.of("Name", spec.text("Templating", "Name")),
-                "FromStack", true);
+        return new RotateRequest(
+                ByteString.copyFrom(Base64.getDecoder().decode(spec.text("Data"))),
+                "",
+                true,
+                new JsonView(Map.of("Name", spec.text("Templating", "Name"))),
+                updateServices,
+                null,
+                dryRun);
+    }
+
+    public static RotateRequest toVersion(String id, boolean updateServices) {
+        return new RotateRequest(ByteString.EMPTY, id, false, null, updateServices, null, false);
+    }
+
+    private static RotateResponse send(StackApi api, DataKind kind, String name, RotateRequest request)
+            throws IOException {
+        return api.call(RotationRoutes.rotate(kind.word()).at(name).withBody(request));
     }
 
     /** Makes an existing version the current one. Updates no service. */
     static void restore(StackApi api, DataKind kind, String name, String id) throws IOException {
         try {
-            api.post("/skep" + path(kind, name) + "/rotate", Map.of("RestoreID", id, "UpdateServices", false));
+            send(api, kind, name, toVersion(id, false));
         } catch (ApiStatusException e) {
             // An older manager ignores RestoreID, and rejects the request for its missing data.
             boolean old = String.valueOf(e.getMessage()).contains("data must be larger than 0");
@@ -66,11 +84,10 @@ public final class DataPlanner {
 
     /** Repeats the rotation request, this time updating the services that still use another version. */
     public static void updateOtherServices(
-            StackApi api, DataKind kind, String name, Map<String, Object> version, Consumer<String> progress)
+            StackApi api, DataKind kind, String name, RotateRequest version, Consumer<String> progress)
             throws IOException {
-        for (JsonView service :
-                api.post("/skep" + path(kind, name) + "/rotate", version).list("Services")) {
-            progress.accept("Service " + service.text("Name") + " also uses " + name + ", and gets that version too");
+        for (VersionUser service : send(api, kind, name, version).services()) {
+            progress.accept("Service " + service.name() + " also uses " + name + ", and gets that version too");
         }
     }
 
@@ -87,9 +104,9 @@ public final class DataPlanner {
             }
             return new DataStep(data, "", false, false, false, new StackChange(kind, data.name(), Action.CREATE));
         }
-        JsonView comparison = data.external() ? JsonView.EMPTY : compare(data);
-        boolean rotate = comparison.flag("Changed");
-        if (comparison.flag("Kept")) {
+        RotateResponse comparison = data.external() ? NOT_COMPARED : compare(data);
+        boolean rotate = comparison.changed();
+        if (comparison.kept()) {
             diagnostics.note(
                     data.origin(),
                     kind + " " + data.name() + " was rotated, and keeps that value, because its source has not changed"
@@ -117,16 +134,16 @@ public final class DataPlanner {
                 current.text("ID"),
                 rotate,
                 relabel,
-                own && !rotate && comparison.flag("Rotated") && !comparison.flag("Kept"),
+                own && !rotate && comparison.rotated() && !comparison.kept(),
                 new StackChange(kind, data.name(), action, fields, List.of()));
     }
 
-    private JsonView compare(StackModel.Data data) throws IOException {
+    private RotateResponse compare(StackModel.Data data) throws IOException {
         try {
             return rotate(api, data, true);
         } catch (ApiStatusException e) {
             diagnostics.error(data.origin(), "failed to compare the content: " + e.getMessage());
-            return JsonView.EMPTY;
+            return NOT_COMPARED;
         }
     }
 

@@ -83,7 +83,7 @@ public final class PlannedObjects {
         if (id.isEmpty()) {
             id = create(data.kind().plural(), data.spec(), "ID");
         } else if (step.rotate()) {
-            id = DataPlanner.rotate(api, data, false).text("ID");
+            id = DataPlanner.rotate(api, data, false).id();
         }
         if (step.relabel()) {
             api.update(DataPlanner.path(data.kind(), id), SpecEdits.with(data.spec(), "", "Data"), "");
@@ -120,7 +120,8 @@ public final class PlannedObjects {
         for (DataStep step : plan.data()) {
             StackModel.Data data = step.data();
             if (step.rotate()) {
-                DataPlanner.updateOtherServices(api, data.kind(), data.name(), DataPlanner.content(data), progress);
+                DataPlanner.updateOtherServices(
+                        api, data.kind(), data.name(), DataPlanner.toContent(data, true, false), progress);
             }
         }
     }

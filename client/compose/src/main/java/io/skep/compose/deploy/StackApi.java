@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.ErrorResponse;
+import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackDeployment;
@@ -57,13 +58,13 @@ public final class StackApi extends ApiClient {
         }
     }
 
-    /** Returns the lowest feature level of the managers; 0 if they are too old to report one. */
-    int featureLevel() throws IOException {
+    /** Returns what all managers support; level 0 if they are too old to report one. */
+    ClusterFeatures features() throws IOException {
         try {
-            return call(ClusterRoutes.FEATURES.at()).level();
+            return call(ClusterRoutes.FEATURES.at());
         } catch (ApiStatusException e) {
             if (isUnsupported(e)) {
-                return 0;
+                return new ClusterFeatures(0, false);
             }
             throw e;
         }
@@ -108,7 +109,7 @@ public final class StackApi extends ApiClient {
         String message = error.message();
         if (error.codeFor(status) == ErrorCode.UNKNOWN_ROUTE) {
             return new ApiStatusException(
-                    501,
+                    status,
                     "the daemon does not support skep stack: it is not Skep, or an older version; upgrade it, or use docker stack deploy");
         }
         return new ApiStatusException(

@@ -1,5 +1,6 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.stack.DeploymentRequest.ObjectIds;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.http.ApiStatusException;
@@ -19,9 +20,6 @@ public final class StackDeployer {
 
     /** The feature level at which the leader carries out plain deployments too. */
     static final int LEADER_LEVEL = 6;
-
-    /** The level at which it takes those of any size, and from an operator of only some services. */
-    private static final int ALL_DEPLOYMENTS_LEVEL = 7;
 
     /**
      * How to follow a deployment.
@@ -96,8 +94,8 @@ public final class StackDeployer {
      */
     public void deploy(StackPlan plan, Submission submission, Waiting waiting)
             throws IOException, InterruptedException {
-        int level = api.featureLevel();
-        if (level < LEADER_LEVEL) {
+        ClusterFeatures features = api.features();
+        if (features.level() < LEADER_LEVEL) {
             legacy.deploy(plan, submission, waiting);
             return;
         }
@@ -114,9 +112,7 @@ public final class StackDeployer {
         try {
             update = deployment.submit(submission, new ObjectIds(objects.createdIds(), legacy.recordIds(plan.name())));
         } catch (ApiStatusException e) {
-            if (level < ALL_DEPLOYMENTS_LEVEL
-                    && !submission.safe()
-                    && legacy.deployRejected(plan, objects, waiting, e)) {
+            if (!features.allDeployments() && !submission.safe() && legacy.deployRejected(plan, objects, waiting, e)) {
                 return;
             }
             throw deployment.cleanUpAfter(e);

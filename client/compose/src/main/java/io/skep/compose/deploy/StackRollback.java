@@ -69,7 +69,7 @@ public final class StackRollback {
 
     /** Returns whether the history decides what the last deployment was, and not the record of an earlier release. */
     public boolean followsHistory(boolean data) throws IOException {
-        return api.featureLevel() >= StackDeployer.LEADER_LEVEL && (data || !legacy.hasRecord(stack));
+        return api.features().level() >= StackDeployer.LEADER_LEVEL && (data || !legacy.hasRecord(stack));
     }
 
     /**
@@ -113,7 +113,7 @@ public final class StackRollback {
     }
 
     private static IOException explained(StackApi api, ApiStatusException e) throws IOException {
-        return StackApi.isUnsupported(e) && api.featureLevel() < StackDeployer.LEADER_LEVEL
+        return StackApi.isUnsupported(e) && api.features().level() < StackDeployer.LEADER_LEVEL
                 ? new IOException("this manager keeps no history of deployments; upgrade Skep on all managers", e)
                 : e;
     }

@@ -3,6 +3,8 @@ package io.skep.compose.legacy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
+import io.skep.apitypes.rotation.RotationRoutes;
+import io.skep.apitypes.rotation.VersionList;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackCheckResult;
 import io.skep.apitypes.stack.StackRoutes;
@@ -61,7 +63,7 @@ final class RecordedRollback {
         for (PreviousVersion entry : data) {
             if (isOwn(find(entry.kind(), entry.name()))) {
                 DataPlanner.updateOtherServices(
-                        api, entry.kind(), entry.name(), Map.of("RestoreID", entry.id()), progress);
+                        api, entry.kind(), entry.name(), DataPlanner.toVersion(entry.id(), true), progress);
             }
         }
         return changed;
@@ -114,9 +116,8 @@ final class RecordedRollback {
 
     private boolean wasRotatedSince(PreviousVersion entry) throws IOException {
         return versions(entry.kind(), entry.name()).stream()
-                .anyMatch(version -> version.flag("Current")
-                        && version.flag("Rotated")
-                        && !version.text("ID").equals(entry.id()));
+                .anyMatch(version ->
+                        version.current() && version.rotated() && !version.id().equals(entry.id()));
     }
 
     private void requireVersion(PreviousVersion entry) throws IOException {
@@ -204,12 +205,12 @@ final class RecordedRollback {
     }
 
     private boolean hasVersion(DataKind kind, String name, String id) throws IOException {
-        return versions(kind, name).stream()
-                .anyMatch(version -> version.text("ID").equals(id));
+        return versions(kind, name).stream().anyMatch(version -> version.id().equals(id));
     }
 
-    private List<JsonView> versions(DataKind kind, String name) throws IOException {
-        return api.find("/skep" + DataPlanner.path(kind, name) + "/versions").list("Versions");
+    private List<VersionList.Version> versions(DataKind kind, String name) throws IOException {
+        VersionList found = api.find(RotationRoutes.versions(kind.word()).at(name));
+        return found == null ? List.of() : found.versions();
     }
 
     /** Returns the current version of a secret or config, or an empty view. */

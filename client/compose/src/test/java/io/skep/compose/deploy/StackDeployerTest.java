@@ -250,7 +250,7 @@ class StackDeployerTest {
     @CsvSource(delimiter = '|', textBlock = LIMITS_OF_0_4)
     void aRejectionByCurrentManagersIsFinalWhateverItsText(int status, String message) throws Exception {
         plain("");
-        daemon.respond("/skep/features", "{Level: 7}");
+        daemon.respond("/skep/features", "{Level: 6, AllDeployments: true}");
         daemon.respondInTurn(SUBMIT, response(status, "{message: '" + message + "'}"));
 
         assertThatIOException().isThrownBy(() -> deploy(true)).withMessage(message);
@@ -329,7 +329,7 @@ class StackDeployerTest {
 
         assertThatExceptionOfType(SafeUpdateFailedException.class).isThrownBy(() -> deploy(false));
 
-        assertJson(daemon.received(ROTATE), "{RestoreID: v1, UpdateServices: false}");
+        assertJson(daemon.received(ROTATE), "{Data: '', RestoreID: v1, UpdateServices: false, DryRun: false}");
         assertThat(daemon.changes()).noneMatch(change -> change.startsWith("DELETE /secrets"));
     }
 

@@ -84,7 +84,7 @@ public final class ErrorMapper {
         return Reply.error(status, refusal.errorCode(), String.valueOf(refusal.getMessage()));
     }
 
-    static int status(CommandException.Code code) {
+    public static int status(CommandException.Code code) {
         return switch (code) {
             case INVALID_ARGUMENT, FAILED_PRECONDITION -> 400;
             case NOT_FOUND -> 404;

@@ -3,6 +3,7 @@ package io.skep.api.swarm;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
+import io.skep.api.http.ErrorMapper;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
@@ -10,6 +11,7 @@ import io.skep.api.json.NetworkJson;
 import io.skep.api.json.SecretJson;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.DataChangeCheck;
+import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackCheckResult;
 import io.skep.apitypes.stack.StackCheckResult.Rejection;
@@ -49,6 +51,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** {@code POST /skep/stacks/check}: runs the requests of a stack's deployment as a dry run. */
 public final class StackCheckEndpoints {
@@ -184,10 +187,15 @@ public final class StackCheckEndpoints {
             try {
                 step.run();
             } catch (CommandException e) {
-                rejections.add(new Rejection(kind, name, e.text()));
+                rejections.add(new Rejection(kind, name, e.text(), code(e.errorCode(), ErrorMapper.status(e.code()))));
             } catch (ApiException e) {
-                rejections.add(new Rejection(kind, name, String.valueOf(e.getMessage())));
+                rejections.add(
+                        new Rejection(kind, name, String.valueOf(e.getMessage()), code(e.errorCode(), e.status())));
             }
+        }
+
+        private static ErrorCode code(@Nullable ErrorCode specific, int status) {
+            return specific != null ? specific : ErrorCode.ofStatus(status);
         }
 
         private void execute(Consumer<Command.Builder> fill) {

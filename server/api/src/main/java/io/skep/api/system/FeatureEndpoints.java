@@ -4,12 +4,14 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.cluster.ClusterRoutes;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
+import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import java.util.List;
 
@@ -23,20 +25,30 @@ public final class FeatureEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add(ClusterRoutes.FEATURES, _ -> new ClusterFeatures(level(new ClusterProvider(node).cluster())));
+        router.add(ClusterRoutes.FEATURES, _ -> features(new ClusterProvider(node).cluster()));
     }
 
-    private int level(ClusterAccess cluster) {
+    private ClusterFeatures features(ClusterAccess cluster) {
         ClusterState state = cluster.read();
         List<String> members = cluster.members().stream().map(Member::nodeId).toList();
         String self = node.status().nodeId();
         // This manager's description may date from before its upgrade.
-        int lowest = state.nodes().values().stream()
+        List<Node> others = state.nodes().values().stream()
                 .filter(each -> !each.getId().equals(self)
                         && (members.contains(each.getId()) || each.getSpec().getDesiredRole() == NodeRole.MANAGER))
-                .mapToInt(NodeCapabilities::featureLevel)
-                .reduce(FeatureLevel.CURRENT, Math::min);
+                .toList();
+        int lowest = others.stream().mapToInt(NodeCapabilities::featureLevel).reduce(FeatureLevel.CURRENT, Math::min);
         // No manager can run below the level in use, whatever it last reported.
-        return Math.max(lowest, FeatureLevel.inUse(state));
+        int level = Math.max(lowest, FeatureLevel.inUse(state));
+        return new ClusterFeatures(
+                level,
+                level >= FeatureLevel.OBSERVED_APPS && others.stream().noneMatch(FeatureEndpoints::limitsDeployments));
+    }
+
+    private static boolean limitsDeployments(Node manager) {
+        return manager.getDescription()
+                .getEngine()
+                .getLabelsOrDefault(SkepLabel.VERSION.key(), "")
+                .startsWith("0.4.");
     }
 }

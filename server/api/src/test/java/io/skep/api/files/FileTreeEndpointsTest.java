@@ -15,11 +15,11 @@ import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.Digests;
 import io.skep.common.files.FileTree;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.registry.files.FileTreeReplicator;
 import io.skep.registry.files.FileTreeStore;
 import io.skep.registry.files.RemoteFileTrees;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
@@ -45,6 +45,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the file trees of a single manager: uploads, access, expiry and backups. */
 class FileTreeEndpointsTest {
@@ -281,16 +283,23 @@ class FileTreeEndpointsTest {
         assertThat(tree.head(router)).isEqualTo(200);
     }
 
-    @Test
-    void featuresAreThoseOfTheOldestManager() {
-        for (NodeRole role : List.of(NodeRole.WORKER, NodeRole.MANAGER)) {
-            Node.Builder older = Node.newBuilder().setId("older");
-            older.getSpecBuilder().setDesiredRole(role);
-            older.getDescriptionBuilder().setFeatureLevel(FeatureLevel.VOLUMES);
-            cluster.submit(transaction -> transaction.put(Kind.NODE, older.build()));
-            assertThat(text(send(router, "GET", "/skep/features", ByteString.EMPTY)))
-                    .isEqualTo("200 {\"Level\":"
-                            + (role == NodeRole.WORKER ? FeatureLevel.CURRENT : FeatureLevel.VOLUMES) + "}");
-        }
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            WORKER | 0.2.0 | 4 | {"Level":6,"AllDeployments":true}
+            MANAGER | 0.2.0 | 4 | {"Level":4}
+            MANAGER | 0.4.0 | 6 | {"Level":6}
+            MANAGER | 0.5.0 | 6 | {"Level":6,"AllDeployments":true}
+            """)
+    void featuresAreThoseOfTheOldestManager(NodeRole role, String version, int level, String expected) {
+        Node.Builder other = Node.newBuilder().setId("other");
+        other.getSpecBuilder().setDesiredRole(role);
+        other.getDescriptionBuilder()
+                .setFeatureLevel(level)
+                .getEngineBuilder()
+                .putLabels(SkepLabel.VERSION.key(), version);
+        cluster.submit(transaction -> transaction.put(Kind.NODE, other.build()));
+
+        assertThat(text(send(router, "GET", "/skep/features", ByteString.EMPTY)))
+                .isEqualTo("200 " + expected);
     }
 }

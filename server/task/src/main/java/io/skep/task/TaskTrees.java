@@ -257,7 +257,7 @@ final class TaskTrees {
             try {
                 return Files.createDirectories(ReplicaData.overwritten(volume));
             } catch (IOException e) {
-                throw EngineException.internal("failed to keep the overwritten files: " + e.getMessage(), e);
+                throw EngineException.internal("failed to keep the overwritten or removed files: " + e.getMessage(), e);
             }
         }
         String name = volume.getName();
@@ -266,7 +266,10 @@ final class TaskTrees {
                         .setName(volumes.get().staging().keptName(name))
                         .setDriver(Volumes.LOCAL)
                         .build());
-        LOG.info("volume: overwriting files: volume.name={} kept.name={}", name, kept.getName());
+        LOG.info(
+                "volume: setting overwritten or removed files aside: volume.name={} kept.name={}",
+                name,
+                kept.getName());
         return Path.of(kept.getMountpoint());
     }
 }

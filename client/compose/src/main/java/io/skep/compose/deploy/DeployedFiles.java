@@ -3,6 +3,8 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
+import io.skep.apitypes.files.FilesOfStack;
+import io.skep.apitypes.files.ShippedFileRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTree.Entry;
@@ -56,8 +58,9 @@ final class DeployedFiles {
     /** Returns the index of a tree, or null if the managers have lost it. */
     static byte @Nullable [] index(StackApi api, String stack, String tree) throws IOException {
         try {
-            return api.download(ApiRequest.get("/skep/files/trees/" + tree + "?stack=" + ApiRequest.encode(stack))
-                    .withTimeout(INDEX_TIMEOUT));
+            return api.download(
+                    ApiRequest.of(ShippedFileRoutes.GET_TREE.at(tree).withQuery(new FilesOfStack(stack)))
+                            .withTimeout(INDEX_TIMEOUT));
         } catch (ApiStatusException e) {
             if (e.status() != 404) {
                 throw e;

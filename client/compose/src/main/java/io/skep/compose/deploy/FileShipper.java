@@ -3,6 +3,7 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
+import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import io.skep.common.ShellWords;
@@ -35,7 +36,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the files that a stack ships, and puts their digests into its mounts. It changes nothing in the cluster. */
 final class FileShipper {
-    private static final int NAMES_SHOWN_MAX = 5;
 
     /** A shipment that has been read. */
     private record Packed(Shipment shipment, WritableVersion.Planned version) {
@@ -72,7 +72,7 @@ final class FileShipper {
                 .filter(shipment -> !packed.containsKey(shipment.key()))
                 .toList();
         boolean upgraded = unread.stream().anyMatch(shipment -> shipment.kind() == Shipment.Kind.WRITABLE)
-                && api.get("/skep/features").number("Level") >= SkepLabel.FILES_REVISION.level();
+                && api.call(ClusterRoutes.FEATURES.at()).level() >= SkepLabel.FILES_REVISION.level();
         for (Shipment shipment : unread) {
             ShipmentReader reader = ShipmentReader.open(shipment, options);
             try {
@@ -162,16 +162,11 @@ final class FileShipper {
                 .distinct()
                 .toList();
         if (!encrypted.isEmpty()) {
-            diagnostics.note(shipment.origin(), StandInFiles.encryptedNote(names(reader, encrypted)));
+            diagnostics.note(shipment.origin(), StandInFiles.encryptedNote(reader.listNames(encrypted)));
         }
         if (!pointers.isEmpty()) {
-            diagnostics.note(shipment.origin(), StandInFiles.pointerNote(names(reader, pointers)));
+            diagnostics.note(shipment.origin(), StandInFiles.pointerNote(reader.listNames(pointers)));
         }
-    }
-
-    private static String names(ShipmentReader reader, List<String> paths) {
-        return paths.stream().limit(NAMES_SHOWN_MAX).map(reader.names()).collect(Collectors.joining(", "))
-                + (paths.size() > NAMES_SHOWN_MAX ? " and " + (paths.size() - NAMES_SHOWN_MAX) + " more" : "");
     }
 
     FileUploads uploads() {

@@ -1,5 +1,8 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.files.FilesOfStack;
+import io.skep.apitypes.files.PartDigests;
+import io.skep.apitypes.files.ShippedFileRoutes;
 import io.skep.common.ByteSizes;
 import io.skep.common.files.FileTree.Part;
 import io.skep.compose.ship.LocalTree;
@@ -10,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -21,12 +23,12 @@ public final class FileUploads {
     /** @param path the source in the Compose file */
     record Upload(String path, LocalTree tree) {}
 
-    private final String query;
+    private final FilesOfStack query;
     private final List<Upload> uploads;
     private final InstantSource clock;
 
     FileUploads(String stack, List<Upload> uploads, InstantSource clock) {
-        this.query = "?stack=" + ApiRequest.encode(stack);
+        this.query = new FilesOfStack(stack);
         this.uploads = uploads;
         this.clock = clock;
     }
@@ -46,8 +48,8 @@ public final class FileUploads {
 
     private void send(StackApi api, Upload upload, Consumer<String> progress) throws IOException {
         LocalTree tree = upload.tree();
-        String path = "/skep/files/trees/" + tree.digest() + query;
-        if (api.exists(path)) {
+        if (api.exists(
+                ShippedFileRoutes.CHECK_TREE.at(tree.digest()).withQuery(query).uri())) {
             return;
         }
         List<Part> parts = tree.parts();
@@ -70,13 +72,15 @@ public final class FileUploads {
                 sent.accept(parts.get(i).size());
             }
         }
-        api.send(ApiRequest.of("PUT", path).withBytes(ByteBuffer.wrap(tree.index())));
+        api.send(ApiRequest.of(ShippedFileRoutes.PUT_TREE.at(tree.digest()).withQuery(query))
+                .withBytes(ByteBuffer.wrap(tree.index())));
     }
 
     private void sendPart(StackApi api, LocalTree tree, int part, byte[] buffer) throws IOException {
-        String path = "/skep/files/parts/" + tree.parts().get(part).digest() + query;
+        ApiRequest request = ApiRequest.of(
+                ShippedFileRoutes.PUT_PART.at(tree.parts().get(part).digest()).withQuery(query));
         try {
-            api.send(ApiRequest.of("PUT", path).withBytes(tree.content(part, buffer)));
+            api.send(request.withBytes(tree.content(part, buffer)));
         } catch (ApiStatusException e) {
             // The manager verifies each part, but cannot name the cause of a mismatch.
             tree.requireUnchanged(part, buffer);
@@ -92,9 +96,9 @@ public final class FileUploads {
                     .limit(DIGESTS_PER_REQUEST)
                     .map(Part::digest)
                     .toList();
-            api.post("/skep/files/missing" + query, Map.of("Digests", digests))
-                    .list("Missing")
-                    .forEach(digest -> missing.add(digest.text()));
+            missing.addAll(
+                    api.call(ShippedFileRoutes.MISSING.at().withQuery(query).withBody(new PartDigests(digests)))
+                            .missing());
         }
         return missing;
     }

@@ -8,12 +8,16 @@ import io.skep.compose.spec.Shipment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** Reads the local files of a shipment. */
 record ShipmentReader(Shipment shipment, ShippingOptions options, ProjectDigestCache cache) {
+    private static final int NAMES_SHOWN_MAX = 5;
+
     /** The project's files cannot be shipped. Other exceptions are failures of the API. */
     static final class UnreadableException extends IOException {
         UnreadableException(String message, IOException cause) {
@@ -81,6 +85,12 @@ record ShipmentReader(Shipment shipment, ShippingOptions options, ProjectDigestC
     /** Returns whether the files come from git, so that they may lack those which it does not track. */
     boolean isCheckout() {
         return options.allTracked() || GitFiles.isCheckout(location());
+    }
+
+    /** Lists the first few paths of the tree for a message. */
+    String listNames(List<String> paths) {
+        return paths.stream().limit(NAMES_SHOWN_MAX).map(names()).collect(Collectors.joining(", "))
+                + (paths.size() > NAMES_SHOWN_MAX ? " and " + (paths.size() - NAMES_SHOWN_MAX) + " more" : "");
     }
 
     /** Returns a function from a path in the tree to its path in the project. */

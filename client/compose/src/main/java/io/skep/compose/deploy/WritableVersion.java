@@ -7,8 +7,13 @@ import static io.skep.common.label.SkepLabel.FILES_REVISION;
 import static io.skep.common.label.SkepLabel.FILES_SEED;
 import static io.skep.common.label.SkepLabel.FILES_UNTRACKED;
 
+import io.skep.apitypes.files.FilesOfStack;
+import io.skep.apitypes.files.ShippedFileRoutes;
+import io.skep.apitypes.files.VolumeComparison;
+import io.skep.apitypes.files.VolumeComparison.Difference;
+import io.skep.apitypes.files.VolumeComparison.Reason;
+import io.skep.apitypes.files.VolumeComparison.Shipped;
 import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
 import io.skep.common.ShellWords;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTree.Entry;
@@ -19,9 +24,9 @@ import io.skep.compose.file.Diagnostics;
 import io.skep.compose.ship.LocalTree;
 import io.skep.compose.ship.UntrackedFiles;
 import io.skep.compose.spec.Shipment;
-import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,6 +37,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Plans the next version of a writable volume's files.
@@ -47,6 +53,8 @@ final class WritableVersion {
 
     /** The most that is uploaded only so that the node knows the files of a volume which no seed has filled. */
     private static final long RECORDED_BYTES_MAX = 16 << 20;
+
+    private static final Difference NOT_LISTED = new Difference("", Reason.UNKNOWN, false, Shipped.UNKNOWN);
 
     private static final List<SkepLabel> INHERITED =
             List.of(FILES_SEED, FILES_OVERWRITE, FILES_UNTRACKED, FILES_REMOVED, FILES_REVISION);
@@ -82,7 +90,7 @@ final class WritableVersion {
     private final Map<String, Entry> files = new LinkedHashMap<>();
 
     /** The node's report on those that the volume lacks or has with other content. */
-    private final Map<String, JsonView> differences = new LinkedHashMap<>();
+    private final Map<String, Difference> differences = new LinkedHashMap<>();
 
     private Set<String> tracked = Set.of();
 
@@ -108,8 +116,8 @@ final class WritableVersion {
         labels.putAll(deployed.labels());
         labels.keySet().retainAll(INHERITED.stream().map(SkepLabel::key).toList());
         put(FILES, tree);
-        JsonView volume = compare(reader.readWithoutMountPoints(_ -> false));
-        boolean empty = volume.has("Exists") && !volume.flag("Exists");
+        VolumeComparison volume = compare(reader.readWithoutMountPoints(_ -> false));
+        boolean empty = volume != null && !volume.exists();
         boolean seeded = false;
         if (!shipment.overwrite().isEmpty()) {
             put(FILES_SEED, reader.read(this::isOverwritten));
@@ -127,7 +135,14 @@ final class WritableVersion {
             }
         }
         if (!seeded) {
-            update(tree, volume.flag("Exists"), upgraded, empty || volume.flag("UpdatesUntracked"));
+            update(
+                    tree,
+                    volume != null && volume.exists(),
+                    upgraded,
+                    empty || (volume != null && volume.updatesUntracked()));
+        }
+        if (!empty && !removed.isEmpty()) {
+            warnAboutRemoved(volume != null && volume.keepsRemoved());
         }
         if (upgraded && isNew()) {
             long first = empty ? 1 : now();
@@ -161,16 +176,15 @@ final class WritableVersion {
                                 || named.startsWith(path + "/"));
     }
 
-    /** Returns the node's response, which is empty if the node cannot be asked. */
-    private JsonView compare(LocalTree tree) throws IOException {
+    /** Returns the node's response, or null if the node cannot be asked. */
+    private @Nullable VolumeComparison compare(LocalTree tree) throws IOException {
         try {
-            return api.upload(
-                    "/skep/volumes/" + ApiRequest.encode(shipment.volume()) + "/files/compare?stack="
-                            + ApiRequest.encode(stack),
-                    tree.index());
+            return api.call(
+                    ShippedFileRoutes.COMPARE.at(shipment.volume()).withQuery(new FilesOfStack(stack)),
+                    request -> request.withBytes(ByteBuffer.wrap(tree.index())));
         } catch (ApiStatusException e) {
             noteNotCompared(e);
-            return JsonView.EMPTY;
+            return null;
         }
     }
 
@@ -189,9 +203,11 @@ final class WritableVersion {
         project.entries().stream()
                 .filter(entry -> entry.kind() != FileTree.Kind.DIRECTORY)
                 .forEach(entry -> files.put(entry.path(), entry));
-        JsonView comparison = exists && !project.isEmpty() ? compare(project) : JsonView.EMPTY;
-        comparison.list("Differences").forEach(file -> differences.put(file.text("Path"), file));
-        boolean unlisted = comparison.number("Count") > differences.size();
+        VolumeComparison comparison = exists && !project.isEmpty() ? compare(project) : null;
+        if (comparison != null) {
+            comparison.differences().forEach(file -> differences.put(file.path(), file));
+        }
+        boolean unlisted = comparison != null && comparison.count() > differences.size();
         Map<String, Entry> shipped = deployed.shipped();
         dataDirectory |= unlisted
                 || !local.skipped().isEmpty()
@@ -242,12 +258,12 @@ final class WritableVersion {
         return files.values().stream().filter(file -> !tracked.contains(file.path()));
     }
 
-    private JsonView difference(Entry file) {
-        return differences.getOrDefault(file.path(), JsonView.EMPTY);
+    private Difference difference(Entry file) {
+        return differences.getOrDefault(file.path(), NOT_LISTED);
     }
 
     private boolean isUpdatable(Entry file) {
-        return difference(file).flag("Updatable");
+        return difference(file).updatable();
     }
 
     private boolean mayShip(Entry file) {
@@ -276,7 +292,7 @@ final class WritableVersion {
         Set<String> earlier = deployed.files(FILES_UNTRACKED).keySet();
         return untracked()
                 .filter(file -> isUpdatable(file) && mayShip(file) && !isOverwritten(file.path()))
-                .filter(file -> difference(file).text("Reason").equals("changed")
+                .filter(file -> difference(file).reason() == Reason.CHANGED
                         || earlier.contains(file.path())
                         || (!shipped.containsKey(file.path()) && isNew.test(file)))
                 .toList();
@@ -298,6 +314,27 @@ final class WritableVersion {
                     .filter(path -> shipped.containsKey(path) && !wasTracked.contains(path))
                     .sorted()
                     .forEach(path -> changes.add(path, shipped.get(path), null));
+        }
+    }
+
+    /** Names the files that this version removes, beyond those of earlier versions. */
+    private void warnAboutRemoved(boolean nodeKeepsThem) throws IOException {
+        Set<String> earlier = deployed.files(FILES_REMOVED).keySet();
+        List<String> paths = removed.stream()
+                .filter(path -> !earlier.contains(path))
+                .sorted()
+                .toList();
+        if (!paths.isEmpty()) {
+            diagnostics.warning(
+                    shipment.origin(),
+                    "the project no longer has " + reader.listNames(paths)
+                            + "; unless the application has changed them, these files move from volume "
+                            + shipment.volume()
+                            + " to the volume " + shipment.volume() + ".replaced-TIME"
+                            + (nodeKeepsThem
+                                    ? ""
+                                    : ". A node with Skep 0.4 deletes them instead; to get them back, run: skep stack rollback "
+                                            + stack));
         }
     }
 
@@ -386,10 +423,10 @@ final class WritableVersion {
             return false;
         }
         Entry last = shipped.get(file.path());
-        return switch (difference(file).text("Shipped")) {
-            case "this" -> false;
-            case "other" -> true;
-            default ->
+        return switch (difference(file).shipped()) {
+            case THIS -> false;
+            case OTHER -> true;
+            case UNKNOWN ->
                 last != null
                         ? !last.digest().equals(file.digest()) || !last.target().equals(file.target())
                         : !deployed.has(FILES)

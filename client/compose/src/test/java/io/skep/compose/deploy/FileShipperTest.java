@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.URLDecoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -191,6 +192,25 @@ class FileShipperTest {
         volume.clear();
         sh("rm -r conf");
         assertThat(deploy()).isEmpty();
+    }
+
+    @Test
+    void namesEachRemovedFileOnce() throws Exception {
+        first("git init -q; for f in a b c; do echo $f >conf/$f.jpg; done; git add conf");
+        sh("git rm -qf conf/a.jpg");
+        deploy();
+        assertThat(notes)
+                .singleElement()
+                .asString()
+                .contains("no longer has ./conf/a.jpg;")
+                .endsWith(".replaced-TIME");
+        deploy();
+        assertThat(notes).isEmpty();
+
+        nodeUpgraded = false;
+        sh("git rm -qf conf/b.jpg");
+        deploy();
+        assertThat(notes).singleElement().asString().contains("no longer has ./conf/b.jpg;", "0.4 deletes them");
     }
 
     @Test
@@ -363,7 +383,7 @@ class FileShipperTest {
 
     /** Returns the body of the manager's response, or null for status 404. */
     private byte @Nullable [] handle(String method, String path, byte[] body) throws IOException {
-        String digest = path.substring(path.lastIndexOf('/') + 1);
+        String digest = URLDecoder.decode(path.substring(path.lastIndexOf('/') + 1), UTF_8);
         if (path.startsWith("/skep/files/trees/")) {
             if (method.equals("PUT")) {
                 indexes.put(digest, body);
@@ -382,6 +402,8 @@ class FileShipperTest {
                         level,
                         "Exists",
                         hasData,
+                        "KeepsRemoved",
+                        nodeUpgraded,
                         "UpdatesUntracked",
                         nodeUpgraded,
                         "Differences",

@@ -60,7 +60,7 @@ final class ServiceCommands {
             throw Lookups.invalidArgument();
         }
         ClusterState state = transaction.state();
-        ServiceSpec spec = checked(state, "", request.getSpec());
+        ServiceSpec spec = ShippedRevisions.assign(state, now, checked(state, "", request.getSpec()));
         checkReferences(state, spec);
         String name = spec.getAnnotations().getName();
         if (state.services().byName(name) != null) {
@@ -112,7 +112,9 @@ final class ServiceCommands {
         if (!request.hasSpec()) {
             throw Lookups.invalidArgument();
         }
-        ServiceSpec spec = ListOrder.keep(checked(state, service.getId(), request.getSpec()), service.getSpec());
+        ServiceSpec spec = ListOrder.keep(
+                ShippedRevisions.assign(state, now, checked(state, service.getId(), request.getSpec())),
+                service.getSpec());
         if (!spec.getAnnotations()
                 .getName()
                 .equals(service.getSpec().getAnnotations().getName())) {

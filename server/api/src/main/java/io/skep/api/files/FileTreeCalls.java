@@ -16,10 +16,14 @@ final class FileTreeCalls {
     private FileTreeCalls() {}
 
     static String stack(Call call) {
-        if (call.query("stack").isEmpty()) {
+        return requireStack(call.query("stack"));
+    }
+
+    static String requireStack(String stack) {
+        if (stack.isEmpty()) {
             throw new ApiException(400, "missing parameter stack: expected the name of the stack that owns the files");
         }
-        return call.query("stack");
+        return stack;
     }
 
     static String digest(String text) {

@@ -2,10 +2,16 @@ package io.skep.api.files;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.Router.InputMode;
+import io.skep.api.http.Router.TypedEndpoint;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.None;
+import io.skep.apitypes.files.FilesOfStack;
+import io.skep.apitypes.files.MissingParts;
+import io.skep.apitypes.files.PartDigests;
+import io.skep.apitypes.files.ShippedFileRoutes;
 import io.skep.node.SwarmNode;
 import io.skep.registry.files.FileTreeStore;
 import io.skep.registry.files.ManagerFileTrees;
@@ -30,18 +36,18 @@ public final class FileTreeEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("POST", "/skep/files/missing", guarded(this::missing));
-        router.addStreamed("PUT", "/skep/files/parts/{digest}", guarded(this::putPart));
-        router.addStreamed("PUT", "/skep/files/trees/{digest}", guarded(this::putTree));
-        router.add("GET", "/skep/files/trees/{digest}", guarded(this::getTree));
-        router.add("HEAD", "/skep/files/trees/{digest}", guarded(this::getTree));
+        router.add(ShippedFileRoutes.MISSING, InputMode.WHOLE, guarded(this::missing));
+        router.add(ShippedFileRoutes.PUT_PART, InputMode.STREAMED, guarded(this::putPart));
+        router.add(ShippedFileRoutes.PUT_TREE, InputMode.STREAMED, guarded(this::putTree));
+        router.add(ShippedFileRoutes.GET_TREE, InputMode.WHOLE, guarded(this::getTree));
+        router.add(ShippedFileRoutes.CHECK_TREE, InputMode.WHOLE, guarded(this::getTree));
     }
 
-    private Router.Endpoint guarded(Router.Endpoint endpoint) {
+    private <B, R> TypedEndpoint<FilesOfStack, B, R, Reply> guarded(TypedEndpoint<FilesOfStack, B, R, Reply> endpoint) {
         return call -> {
             // Fails with the reason if this node is not a manager.
             var _ = new ClusterProvider(node).cluster();
-            String stack = FileTreeCalls.stack(call);
+            String stack = FileTreeCalls.requireStack(call.query().stack());
             if (!operatesStack.test(stack)) {
                 throw new ApiException(
                         403, "access denied: only the operators of stack " + stack + " may use its shipped files");
@@ -58,37 +64,47 @@ public final class FileTreeEndpoints {
         };
     }
 
-    private Reply missing(Call call) throws IOException {
-        List<String> digests = call.json().texts("Digests");
+    private Reply missing(TypedCall<FilesOfStack, PartDigests, MissingParts> call) throws IOException {
+        List<String> digests = call.body().digests();
         if (digests.size() > DIGESTS_MAX) {
             throw new ApiException(400, "too many Digests: expected at most " + DIGESTS_MAX + " in one request");
         }
         List<String> missing = new ArrayList<>();
         for (String digest : digests) {
-            if (!node.fileTrees().local().usePart(FileTreeCalls.stack(call), FileTreeCalls.digest(digest))) {
+            if (!node.fileTrees().local().usePart(call.query().stack(), FileTreeCalls.digest(digest))) {
                 missing.add(digest);
             }
         }
-        return Reply.json(JsonOut.object(out -> out.texts("Missing", missing)));
+        return call.reply(new MissingParts(missing));
     }
 
-    private Reply putPart(Call call) throws IOException {
-        node.fileTrees().uploadPart(FileTreeCalls.stack(call), FileTreeCalls.digest(call.path("digest")), call.input());
-        return Reply.empty(200);
+    private Reply putPart(TypedCall<FilesOfStack, None, None> call) throws IOException {
+        node.fileTrees()
+                .uploadPart(
+                        call.query().stack(),
+                        FileTreeCalls.digest(call.path("digest")),
+                        call.raw().input());
+        return call.reply(None.NONE);
     }
 
-    private Reply putTree(Call call) throws IOException {
-        node.fileTrees().uploadTree(FileTreeCalls.tree(call), call.input());
-        return Reply.empty(200);
+    private Reply putTree(TypedCall<FilesOfStack, None, None> call) throws IOException {
+        node.fileTrees().uploadTree(tree(call), call.raw().input());
+        return call.reply(None.NONE);
+    }
+
+    private static StackFileTree tree(TypedCall<FilesOfStack, None, None> call) {
+        return new StackFileTree(call.query().stack(), FileTreeCalls.digest(call.path("digest")));
     }
 
     /** A client skips the upload of a tree that it finds, so the tree must be as safe as after an upload. */
-    private Reply getTree(Call call) throws IOException {
-        StackFileTree tree = FileTreeCalls.tree(call);
+    private Reply getTree(TypedCall<FilesOfStack, None, None> call) throws IOException {
+        StackFileTree tree = tree(call);
         ManagerFileTrees trees = node.fileTrees();
         if (!trees.isStored(tree)) {
             return Reply.error(404, "tree " + tree.digest() + " of stack " + tree.stack() + " not found");
         }
-        return call.method().equals("HEAD") ? Reply.empty(200) : FileTreeCalls.stream(trees.openIndex(tree));
+        return call.route().method().equals("HEAD")
+                ? call.reply(None.NONE)
+                : FileTreeCalls.stream(trees.openIndex(tree));
     }
 }

@@ -4,9 +4,17 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.None;
+import io.skep.apitypes.files.FilesOfStack;
+import io.skep.apitypes.files.ShippedFileCalls;
+import io.skep.apitypes.files.ShippedFileRoutes;
+import io.skep.apitypes.files.VolumeComparison;
+import io.skep.apitypes.files.VolumeComparison.Difference;
+import io.skep.apitypes.files.VolumeComparison.Reason;
+import io.skep.apitypes.files.VolumeComparison.Shipped;
 import io.skep.common.files.FileTreeReader;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
@@ -18,7 +26,6 @@ import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
@@ -26,24 +33,31 @@ import java.util.function.BooleanSupplier;
 /** Compares the index of a file tree with a pinned volume. A manager passes the request to the volume's owner. */
 final class VolumeComparisonEndpoints {
     private static final String PATH = "/files/compare";
+    private static final VolumeComparison NO_DATA = new VolumeComparison(false, true, 0, List.of(), true);
 
     private VolumeComparisonEndpoints() {}
 
     static void addToManager(Router router, ClusterProvider clusterProvider, BooleanSupplier isAdministrator) {
-        router.addStreamed(
-                "POST",
-                "/skep/volumes/{name}" + PATH,
+        router.add(
+                ShippedFileRoutes.COMPARE,
+                Router.InputMode.STREAMED,
                 call -> forward(call, clusterProvider, isAdministrator.getAsBoolean()));
     }
 
     static void addToNode(Router router, EngineProvider engineProvider) {
-        router.addStreamed("POST", LocalVolumeEndpoints.PATH + "/{name}" + PATH, call -> compare(call, engineProvider));
+        router.add(
+                ShippedFileCalls.COMPARE,
+                Router.InputMode.STREAMED,
+                call -> call.reply(compare(call.raw(), engineProvider)));
     }
 
-    private static Reply forward(Call call, ClusterProvider clusterProvider, boolean administrator)
+    private static Reply forward(
+            TypedCall<FilesOfStack, None, VolumeComparison> call,
+            ClusterProvider clusterProvider,
+            boolean administrator)
             throws InterruptedException {
-        String name = ClusterVolumeEndpoints.name(call);
-        String stack = call.query("stack");
+        String name = ClusterVolumeEndpoints.name(call.raw());
+        String stack = call.query().stack();
         if (stack.isEmpty()) {
             throw new ApiException(400, "stack is required: the stack that volume " + name + " belongs to");
         }
@@ -51,13 +65,14 @@ final class VolumeComparisonEndpoints {
         VolumeRecord volume = state.volumes().get(name);
         // The caller was authorized for the stack. A digest reveals a file's content to whoever can guess it.
         if (volume == null || volume.getNodeId().isEmpty() || !(administrator || isOfStack(state, volume, stack))) {
-            return reply(false, new VolumeDifferences(0, List.of()));
+            return call.reply(NO_DATA);
         }
         Node owner = state.nodes().get(volume.getNodeId());
         if (owner == null) {
             throw new ApiException(503, "the node of volume " + name + " was removed; see \"skep volume ls\"");
         }
-        return new NodeVolumes(clusterProvider.cluster()).forward(call, owner, name + PATH, Router.InputMode.STREAMED);
+        return new NodeVolumes(clusterProvider.cluster())
+                .forward(call.raw(), owner, name + PATH, Router.InputMode.STREAMED);
     }
 
     /** An imported volume has no stack of its own. */
@@ -68,20 +83,29 @@ final class VolumeComparisonEndpoints {
                                 task.getServiceAnnotations().getLabelsOrDefault("com.docker.stack.namespace", "")));
     }
 
-    private static Reply compare(Call call, EngineProvider engineProvider) throws IOException, InterruptedException {
+    private static VolumeComparison compare(Call call, EngineProvider engineProvider)
+            throws IOException, InterruptedException {
         Volume volume = engineProvider.engine().volumes().find(call.path("name"));
         if (volume == null
                 || !VolumeGeneration.appliesTo(volume)
                 || VolumeGeneration.hasLostData(volume)
                 || VolumeStaging.isEmpty(Path.of(volume.getMountpoint()))) {
-            return reply(false, new VolumeDifferences(0, List.of()));
+            return NO_DATA;
         }
         // Hashing a large volume would block the carrier of a virtual thread.
         FutureTask<VolumeDifferences> work =
                 new FutureTask<>(() -> VolumeDifferences.of(Path.of(volume.getMountpoint()), call.input()));
         Thread.ofPlatform().daemon().name("volume-compare").start(work);
         try {
-            return reply(true, work.get());
+            VolumeDifferences found = work.get();
+            return new VolumeComparison(
+                    true,
+                    true,
+                    found.count(),
+                    found.listed().stream()
+                            .map(VolumeComparisonEndpoints::difference)
+                            .toList(),
+                    true);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw cause instanceof FileTreeReader.InvalidIndexException
@@ -92,17 +116,12 @@ final class VolumeComparisonEndpoints {
         }
     }
 
-    private static Reply reply(boolean exists, VolumeDifferences differences) {
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("Exists", exists);
-            out.flag("UpdatesUntracked", true);
-            out.number("Count", differences.count());
-            out.array("Differences", differences.listed(), (item, file) -> {
-                item.text("Path", file.path());
-                item.text("Reason", file.missing() ? "missing" : "changed");
-                item.flag("Updatable", file.updatable());
-                item.text("Shipped", file.shipped().name().toLowerCase(Locale.ROOT));
-            });
-        }));
+    private static Difference difference(VolumeDifferences.File file) {
+        Shipped shipped = switch (file.shipped()) {
+            case THIS -> Shipped.THIS;
+            case OTHER -> Shipped.OTHER;
+            case UNKNOWN -> Shipped.UNKNOWN;
+        };
+        return new Difference(file.path(), file.missing() ? Reason.MISSING : Reason.CHANGED, file.updatable(), shipped);
     }
 }

@@ -2,6 +2,7 @@ package io.skep.e2e.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.install.EarlierRelease;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -159,8 +161,46 @@ class ProjectFilesTest {
                 LabSwarm.SOON,
                 List.of(),
                 () -> worker.docker("volume", "ls", "-q", "-f", "label=io.skep.files").lines().stream()
-                        .filter(name -> !name.startsWith("site_app") && !name.startsWith("site_acme"))
+                        .filter(name -> !name.startsWith("site_app")
+                                && !name.startsWith("site_acme")
+                                && !name.startsWith("album_"))
                         .toList());
+    }
+
+    @Test
+    void noClientLosesFilesOfAWritableDirectory() throws IOException {
+        Path album = Files.createDirectories(lab.state().resolve("album"));
+        Files.writeString(
+                album.resolve("compose.yaml"),
+                PROJECT.substring(0, PROJECT.indexOf("  migrate:"))
+                        + "  web: {<<: *task, command: sleep 3600, volumes: ['./conf:/conf', './uploads:/uploads']}\n");
+        String[] deploy = {"stack", "deploy", "-c", album + "/compose.yaml", "album"};
+        Supplier<String> task =
+                () -> worker.docker("ps", "-q", "-f", "name=album_web").expect();
+        Supplier<String> files = () -> worker.docker("exec", task.get(), "sh", "-c", "echo $(cat /conf/* /uploads/*)")
+                .expect();
+
+        edit(
+                album,
+                "git init -q; mkdir conf uploads; echo first >conf/a.conf; echo cat >uploads/cat.jpg; echo dog >uploads/dog.jpg; git add uploads");
+        EarlierRelease.V0_3_0.skep(manager, deploy).expect();
+        edit(album, "echo edited >conf/a.conf; echo added >conf/b.conf; git rm -qf uploads/cat.jpg");
+        Shell.Result removal = manager.skep(deploy);
+        removal.expect();
+        assertThat(removal.err()).contains("./uploads/cat.jpg", ".replaced-TIME");
+        assertThat(files.get()).isEqualTo("edited added dog");
+        String kept = worker.docker("volume", "ls", "-q", "-f", "name=album_uploads.*replaced")
+                .expect();
+        assertThat(shell("cat \"$1\"/cat.jpg", dataOf(kept))).isEqualTo("cat");
+
+        String running = task.get();
+        EarlierRelease.V0_3_0.skep(manager, deploy).expect();
+        assertThat(task.get()).isEqualTo(running);
+        assertThat(files.get()).isEqualTo("edited added dog");
+
+        manager.skep("stack", "rm", "album").expect();
+        EarlierRelease.V0_3_0.skep(manager, deploy).expect();
+        assertThat(files.get()).isEqualTo("edited added dog");
     }
 
     @Test
@@ -247,6 +287,10 @@ class ProjectFilesTest {
     }
 
     private void edit(String script) {
+        edit(project, script);
+    }
+
+    private static void edit(Path project, String script) {
         Shell.run("sh", "-ec", "cd \"$1\"; " + script, "sh", project.toString()).expect();
     }
 

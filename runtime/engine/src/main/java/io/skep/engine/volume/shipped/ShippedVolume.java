@@ -178,7 +178,8 @@ public final class ShippedVolume {
     /**
      * Fills a writable volume if it is empty, and otherwise updates the files that the application has not changed.
      *
-     * @param newKeptDirectory creates a directory on the same file system, for the files that an overwrite replaces
+     * @param newKeptDirectory creates a directory on the same file system, for the files that are overwritten or
+     *     removed
      */
     public void provide(ShippedVersion version, Consumer consumer, Supplier<Path> newKeptDirectory) throws IOException {
         apply(version, consumer, consumer.user().uid(), newKeptDirectory);
@@ -210,7 +211,7 @@ public final class ShippedVolume {
                 rememberSeed(version);
             }
             Updates updates = new Updates(files, version, applied, overwrite, undo);
-            VolumeInstaller installer = new VolumeInstaller(files, data, newKeptDirectory);
+            VolumeInstaller installer = new VolumeInstaller(files, data, newKeptDirectory, filling);
             Isolation isolation = consumer.isolation();
             if (!filling
                     && (isolation == Isolation.ALL_FILES || (isolation == Isolation.CHANGED_FILES && !overwrite))) {

@@ -12,19 +12,26 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Renames staged files into a volume, so that each path has either its old or its new content. */
+/**
+ * Renames staged files into a volume, so that each path has either its old or its new content. Removed files are set
+ * aside.
+ */
 final class VolumeInstaller implements TreeUpdate.Installer {
     private final VolumeFiles files;
     private final Supplier<Path> newKeptDirectory;
     private final Durability durability;
+    private final boolean filling;
     private @Nullable Path kept;
 
     /**
      * Creates an installer.
      *
      * @param newKeptDirectory creates the directory, on the same file system, that gets the files that are overwritten
+     *     or removed
+     * @param filling whether the volume was empty, so that it has no files to keep
      */
-    VolumeInstaller(VolumeFiles files, Path data, Supplier<Path> newKeptDirectory) {
+    VolumeInstaller(VolumeFiles files, Path data, Supplier<Path> newKeptDirectory, boolean filling) {
+        this.filling = filling;
         this.files = files;
         this.newKeptDirectory = newKeptDirectory;
         this.durability = new Durability(data);
@@ -69,7 +76,11 @@ final class VolumeInstaller implements TreeUpdate.Installer {
             } else if (status.isDirectory()) {
                 parent.removeDirectory(name);
             } else if (isUntouched(parent.find(name), status)) {
-                parent.unlink(name);
+                if (filling) {
+                    parent.unlink(name);
+                } else {
+                    keep(parent, path);
+                }
             }
             durability.sync(parent);
             files.closeLast();
@@ -93,7 +104,12 @@ final class VolumeInstaller implements TreeUpdate.Installer {
         }
         try (VolumeFiles aside = new VolumeFiles(kept)) {
             OpenDirectory target = aside.create(VolumeFiles.parent(path));
-            parent.rename(VolumeFiles.name(path), target, VolumeFiles.name(path), Rename.CREATE);
+            String unused = VolumeFiles.name(path);
+            // An interrupted update of a replicated volume may have kept this path already.
+            while (target.find(unused) != null) {
+                unused += "~";
+            }
+            parent.rename(VolumeFiles.name(path), target, unused, Rename.CREATE);
             durability.sync(target);
         }
     }

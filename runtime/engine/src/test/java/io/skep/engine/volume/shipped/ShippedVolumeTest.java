@@ -475,8 +475,10 @@ class ShippedVolumeTest {
                 "-",
                 removed("edited", "link", "old/", "old/conf", "own", "seeded", "used/", "used/conf")));
         assertThat(list(data)).containsExactly("edited=X", "new/", "new/conf=1", "own=X", "used/", "used/log=X");
+        assertThat(list(kept)).containsExactly("link>x", "old/", "old/conf=1", "seeded=1", "used/", "used/conf=1");
         apply(first);
         assertThat(list(data)).isEqualTo(before);
+        assertThat(list(kept)).as("what the rollback removes").contains("new/conf=1");
     }
 
     @Test
@@ -491,6 +493,7 @@ class ShippedVolumeTest {
         Files.createDirectory(data);
         apply(edited(seeded, 3, tree("b=3"), removed("a")));
         assertThat(list(data)).as("a new volume").containsExactly("b=3");
+        assertThat(list(kept)).containsExactly("a=1");
     }
 
     @Test

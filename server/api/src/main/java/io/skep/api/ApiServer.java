@@ -28,7 +28,9 @@ import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.flush.FlushConsolidationHandler;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -467,7 +469,12 @@ public final class ApiServer implements AutoCloseable {
                 var _ = channel.close();
                 return;
             }
-            channel.pipeline().addLast(new PlainTextDetector(), new TlsSelector(context), new HandshakeLog());
+            SslHandler handler = context.newHandler(channel.alloc());
+            channel.pipeline().addLast(new PlainTextDetector());
+            if (handler.engine() instanceof ReferenceCountedOpenSslEngine boringSsl) {
+                channel.pipeline().addLast(new TlsHalfClose(boringSsl));
+            }
+            channel.pipeline().addLast(handler, new HandshakeLog());
         }
         // Combine the pending chunks of a long response into one system call.
         channel.pipeline()
@@ -555,7 +562,9 @@ public final class ApiServer implements AutoCloseable {
                     LOG.warn(
                             "api: TLS handshake with {} failed: {}",
                             context.channel().remoteAddress(),
-                            TlsFailures.reason(handshake.cause()));
+                            context.pipeline().get(TlsHalfClose.class) == null
+                                    ? TlsFailures.reason(handshake.cause())
+                                    : TlsFailures.reasonWithBoringSsl(handshake.cause()));
                 }
             }
             super.userEventTriggered(context, event);

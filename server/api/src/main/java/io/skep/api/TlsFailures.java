@@ -13,6 +13,17 @@ final class TlsFailures {
         return PeerRejection.of(failure).map(TlsFailures::describeRejection).orElseGet(() -> other(failure));
     }
 
+    /**
+     * Like {@link #reason}, on BoringSSL. A client withholds a certificate whose type of key the server does not list.
+     */
+    static String reasonWithBoringSsl(Throwable failure) {
+        return reason(failure)
+                + PeerRejection.of(failure)
+                        .filter(reason -> reason.rejection() == PeerRejection.MISSING)
+                        .map(_ -> "; if it has one with another key than RSA, P-256 or P-384, set tls-provider to jdk")
+                        .orElse("");
+    }
+
     private static String describeRejection(PeerRejection.Reason reason) {
         String details = " (" + reason.message() + ")";
         return switch (reason.rejection()) {

@@ -1,6 +1,7 @@
 package io.skep.api;
 
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslProvider;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.NodeConditions;
 import io.skep.common.RegistrySettings;
@@ -66,8 +67,15 @@ public final class EngineFixture implements AutoCloseable {
 
     /** Also serves the API over TLS, without client certificates. */
     public InetSocketAddress listen(TestCertificate certificate) throws Exception {
-        SslContext tls =
-                TlsContexts.server(TlsMaterial.load(null, certificate.certificateFile(), certificate.keyFile()), false);
+        return listen(certificate, SslProvider.OPENSSL);
+    }
+
+    InetSocketAddress listen(TestCertificate certificate, SslProvider provider) throws Exception {
+        SslContext tls = TlsContexts.server(
+                TlsMaterial.load(null, certificate.certificateFile(), certificate.keyFile()),
+                false,
+                provider,
+                InstantSource.system());
         return (InetSocketAddress) server.listen(
                 new ListenAddress.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), () -> tls));
     }

@@ -2,20 +2,23 @@ package io.skep.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.handler.ssl.SslProvider;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("privileged")
 final class TlsHalfCloseTest {
-    @Test
-    void inputAndOutputOfAProcessEndSeparately() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"OPENSSL", "JDK"})
+    void inputAndOutputOfAProcessEndSeparately(SslProvider provider) throws Exception {
         try (EngineFixture served = new EngineFixture("/skep-half-close-test")) {
             served.importImage();
             TestCertificate certificate = new TestCertificate(served.directory, "IP:127.0.0.1");
             String run =
                     "docker -H 127.0.0.1:%d --tlsverify --tlscacert %s run --rm -i --network none --log-driver none bb"
-                            .formatted(served.listen(certificate).getPort(), certificate.certificateFile());
+                            .formatted(served.listen(certificate, provider).getPort(), certificate.certificateFile());
             DockerCli shell = new DockerCli("sh", Map.of());
 
             // Enough data for BulkTuner.

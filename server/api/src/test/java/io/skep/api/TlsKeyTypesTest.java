@@ -1,27 +1,20 @@
 package io.skep.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.handler.ssl.OpenSslContext;
 import io.netty.handler.ssl.SslContext;
-import io.skep.certs.tls.TlsIdentity;
+import io.netty.handler.ssl.SslProvider;
 import io.skep.certs.tls.TlsMaterial;
-import io.skep.certs.x509.Certificates;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.URI;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -38,7 +31,10 @@ final class TlsKeyTypesTest {
 
     private final AtomicReference<SslContext> context = new AtomicReference<>();
     private volatile Duration clockOffset = Duration.ZERO;
-    private String caName = Certificates.API_CA_NAME;
+    private @Nullable SslProvider provider;
+    /** The name alone must not select BoringSSL. */
+    private String caOptions = "-subj '/O=skep/CN=skep API authority 01020304'";
+
     private ApiServer server;
     private String address;
 
@@ -68,18 +64,23 @@ final class TlsKeyTypesTest {
     private void serve(String ca, String serverKey, String clientKey, boolean pssSignatures) throws Exception {
         String leaf = "-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1"
                 + (pssSignatures ? " -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest" : "");
-        certificate("ca", ca, "-subj '/CN=" + caName + "'");
+        certificate("ca", ca, caOptions);
         certificate("server", serverKey, leaf);
         certificate("client", clientKey, leaf);
         TlsMaterial material = TlsMaterial.load(
                 directory.resolve("ca.pem"), directory.resolve("server.pem"), directory.resolve("server.key"));
-        context.set(TlsContexts.server(material, true, () -> Instant.now().plus(clockOffset)));
+        context.set(
+                provider == null
+                        ? TlsContexts.server(material, true)
+                        : TlsContexts.server(
+                                material, true, provider, () -> Instant.now().plus(clockOffset)));
     }
 
+    /** Ignores the host's configuration of OpenSSL, which may disable Ed448. */
     private void assertCurlIsServed(String... versions) throws Exception {
         for (String version : versions) {
             assertThat(shell(
-                            "curl -sS --tlsv%s --tls-max %1$s --cacert ca.pem --cert client.pem --key client.key https://%s/_ping"
+                            "OPENSSL_CONF=/dev/null curl -sS --tlsv%s --tls-max %1$s --cacert ca.pem --cert client.pem --key client.key https://%s/_ping"
                                     .formatted(version, address)))
                     .isEqualTo("OK");
         }
@@ -94,58 +95,60 @@ final class TlsKeyTypesTest {
         "ed25519, rsa, P-256, false",
         "rsa, rsa, rsa, true"
     })
-    void boringSslServesTheKeysThatDockerSupports(String ca, String serverKey, String clientKey, boolean pssSignatures)
+    void servesTheKeysThatDockerSupports(String ca, String serverKey, String clientKey, boolean pssSignatures)
             throws Exception {
         serve(ca, serverKey, clientKey, pssSignatures);
-        assertThat(context.get()).isInstanceOf(OpenSslContext.class);
-        assertThat(Objects.requireNonNull(context.get()).attributes().hasAttr(TlsContexts.JDK))
-                .isFalse();
         assertCurlIsServed("1.2", "1.3");
+        assertDockerIsServed();
+    }
+
+    private void assertDockerIsServed() throws Exception {
         assertThat(shell("docker -H " + address
                         + " --tlsverify --tlscacert ca.pem --tlscert client.pem --tlskey client.key version"))
                 .contains("0.1.0");
     }
 
     @ParameterizedTest
-    @CsvSource({"rsa-pss, rsa-pss", "ed448, P-256", "P-256, rsa-pss"})
-    void jdkServesKeysThatBoringSslLacks(String ca, String clientKey) throws Exception {
-        caName = "company";
-        serve(ca, "P-256", clientKey, ca.equals("rsa-pss"));
+    @CsvSource({
+        "rsa-pss, P-256, rsa-pss",
+        "ed448, rsa-pss, P-256",
+        "P-256, rsa-pss -pkeyopt rsa_pss_keygen_md:sha256 -pkeyopt rsa_pss_keygen_mgf1_md:sha256 -pkeyopt rsa_pss_keygen_saltlen:32, P-256",
+        "P-256, ed448, ed448"
+    })
+    void servesTheKeysThatDockerLacks(String ca, String serverKey, String clientKey) throws Exception {
+        serve(ca, serverKey, clientKey, ca.equals("rsa-pss"));
         assertCurlIsServed("1.2", "1.3");
     }
 
-    /** The client is the JDK, because some hosts disable Ed448 in OpenSSL. */
-    @Test
-    void servesClientWithEd448Key() throws Exception {
-        caName = "company";
-        serve("P-256", "P-256", "ed448", false);
-        shell("openssl pkcs12 -export -in client.pem -inkey client.key -passout pass:honey -out client.p12");
-        char[] password = "honey".toCharArray();
-        KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
-        keys.init(KeyStore.getInstance(directory.resolve("client.p12").toFile(), password), password);
-        SSLContext tls = SSLContext.getInstance("TLS");
-        tls.init(keys.getKeyManagers(), new TrustManager[] {TlsIdentity.unverifiedServerTrust()}, null);
-        var connection = (HttpsURLConnection)
-                URI.create("https://" + address + "/_ping").toURL().openConnection(Proxy.NO_PROXY);
-        connection.setSSLSocketFactory(tls.getSocketFactory());
-        assertThat(connection.getResponseCode()).isEqualTo(200);
-        connection.disconnect();
+    @ParameterizedTest
+    @CsvSource({"ed25519, P-256, P-384", "P-521, P-384, rsa", "rsa, rsa, P-256"})
+    void boringSslServesItsKeysUnderAnyCa(String ca, String serverKey, String clientKey) throws Exception {
+        provider = SslProvider.OPENSSL;
+        serve(ca, serverKey, clientKey, false);
+        assertCurlIsServed("1.2", "1.3");
+        assertDockerIsServed();
     }
 
     @Test
-    void dockerStaysOnBoringSslUnderAnotherCa() throws Exception {
-        caName = "company";
+    void selectsBoringSslOnlyIfTheCaAndTheServerKeyAllowIt() throws Exception {
+        caOptions = "-addext 'nsComment=Skep: this CA certifies only RSA, P-256 and P-384 keys'";
         serve("P-256", "P-256", "P-256", false);
-        // A connection that selected the JDK would fail.
-        Objects.requireNonNull(context.get()).attributes().attr(TlsContexts.JDK).set(null);
-        assertThat(shell("docker -H " + address
-                        + " --tlsverify --tlscacert ca.pem --tlscert client.pem --tlskey client.key version"))
-                .contains("0.1.0");
+        assertThat(context.get()).isInstanceOf(OpenSslContext.class);
+        serve("P-256", "ed448", "P-256", false);
+        assertCurlIsServed("1.3");
+    }
+
+    @Test
+    void namesTheSettingForKeysThatBoringSslLacks() throws Exception {
+        provider = SslProvider.OPENSSL;
+        assertThatThrownBy(() -> serve("P-256", "ed448", "P-256", false))
+                .hasMessageContaining("set tls-provider to auto");
+        serve("P-256", "P-256", "ed25519", false);
+        assertLogged("curl -sk --cert client.pem --key client.key https://" + address, "set tls-provider to jdk");
     }
 
     @Test
     void logsRejectionsUnderAnotherCa() throws Exception {
-        caName = "company";
         serve("P-256", "P-256", "P-256", false);
         certificate("stranger", "rsa-pss", "");
         String curl = "curl -sk https://" + address;
@@ -165,9 +168,9 @@ final class TlsKeyTypesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({Certificates.API_CA_NAME, "company"})
-    void sessionIsResumedOnlyUntilTheCertificateExpires(String name) throws Exception {
-        caName = name;
+    @CsvSource({"OPENSSL", "JDK"})
+    void sessionIsResumedOnlyUntilTheCertificateExpires(SslProvider selected) throws Exception {
+        provider = selected;
         serve("P-256", "P-256", "P-256", false);
         String ping = "printf 'GET /_ping HTTP/1.0\\r\\n\\r\\n' | openssl s_client -ign_eof -connect " + address;
         assertThat(shell(ping + " -cert client.pem -key client.key -sess_out session"))

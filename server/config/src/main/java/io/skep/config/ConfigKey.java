@@ -28,6 +28,13 @@ enum ConfigKey {
     TLSCACERT("tlscacert", "", "--tlscacert", Type.STRING, "FILE", "CA certificates for verifying clients (PEM)"),
     TLSCERT("tlscert", "", "--tlscert", Type.STRING, "FILE", "server certificate and its chain (PEM)"),
     TLSKEY("tlskey", "", "--tlskey", Type.STRING, "FILE", "server private key (PEM)"),
+    TLS_PROVIDER(
+            "tls-provider",
+            "",
+            "--tls-provider",
+            Type.STRING,
+            "NAME",
+            "TLS library of the API: boringssl (faster; only RSA, P-256 and P-384 keys), jdk (all keys) or auto"),
     INSECURE_PLAIN_TCP(
             "insecure-plain-tcp",
             "",

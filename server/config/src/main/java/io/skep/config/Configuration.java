@@ -83,8 +83,16 @@ public record Configuration(
         MUTUAL
     }
 
+    /** The TLS library of {@code tcp://} listeners. */
+    public enum TlsProvider {
+        /** BoringSSL if the certificates show that it supports all keys, otherwise the JDK. */
+        AUTO,
+        BORINGSSL,
+        JDK
+    }
+
     /** TLS settings. The files are read only if the mode requires them. */
-    public record Tls(TlsMode mode, Path caCertificates, Path certificate, Path key) {}
+    public record Tls(TlsMode mode, Path caCertificates, Path certificate, Path key, TlsProvider provider) {}
 
     /**
      * Swarm settings.

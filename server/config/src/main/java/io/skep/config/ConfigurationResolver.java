@@ -9,6 +9,7 @@ import io.skep.common.network.NetworkSettings;
 import io.skep.config.Configuration.LogFormat;
 import io.skep.config.Configuration.LogLevel;
 import io.skep.config.Configuration.TlsMode;
+import io.skep.config.Configuration.TlsProvider;
 import io.skep.engine.log.SyslogForwarder;
 import io.skep.wire.DiscreteGenericResource;
 import io.skep.wire.GenericResource;
@@ -212,7 +213,18 @@ final class ConfigurationResolver {
                 mode,
                 path(ConfigKey.TLSCACERT, directory.resolve("ca.pem"), directorySource),
                 path(ConfigKey.TLSCERT, directory.resolve("cert.pem"), directorySource),
-                path(ConfigKey.TLSKEY, directory.resolve("key.pem"), directorySource));
+                path(ConfigKey.TLSKEY, directory.resolve("key.pem"), directorySource),
+                tlsProvider());
+    }
+
+    private TlsProvider tlsProvider() {
+        RawSetting provider = single(ConfigKey.TLS_PROVIDER, "auto", DEFAULT);
+        return switch (provider.text()) {
+            case "auto" -> TlsProvider.AUTO;
+            case "boringssl" -> TlsProvider.BORINGSSL;
+            case "jdk" -> TlsProvider.JDK;
+            default -> throw error(ConfigKey.TLS_PROVIDER, provider, "expected auto, boringssl or jdk");
+        };
     }
 
     private List<ListenHost> hosts(TlsMode mode, boolean insecure) {

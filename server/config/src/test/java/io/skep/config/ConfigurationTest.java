@@ -48,6 +48,7 @@ class ConfigurationTest {
               "tlscacert": "/certs/docker-ca.pem",
               "tlscert": "/certs/server-cert.pem",
               "tlskey": "/certs/server-key.pem",
+              "tls-provider": "jdk",
               "insecure-plain-tcp": true,
               "min-api-version": "1.44",
               "data-root": "/srv/skep",
@@ -135,7 +136,8 @@ class ConfigurationTest {
                     TlsMode.MUTUAL,
                     Path.of("/certs/docker-ca.pem"),
                     Path.of("/certs/server-cert.pem"),
-                    Path.of("/certs/server-key.pem")),
+                    Path.of("/certs/server-key.pem"),
+                    Configuration.TlsProvider.JDK),
             true,
             "1.44",
             Path.of("/srv/skep"),
@@ -239,7 +241,8 @@ class ConfigurationTest {
                                 TlsMode.OFF,
                                 Path.of("/root/.docker/ca.pem"),
                                 Path.of("/root/.docker/cert.pem"),
-                                Path.of("/root/.docker/key.pem")),
+                                Path.of("/root/.docker/key.pem"),
+                                Configuration.TlsProvider.AUTO),
                         false,
                         "1.24",
                         Path.of("/var/lib/skep"),
@@ -310,6 +313,7 @@ class ConfigurationTest {
                 "--tlscacert=/certs/docker-ca.pem",
                 "--tlscert=/certs/server-cert.pem",
                 "--tlskey=/certs/server-key.pem",
+                "--tls-provider=jdk",
                 "--insecure-plain-tcp",
                 "--data-root=/srv/skep",
                 "--exec-root=/run/other",
@@ -454,7 +458,11 @@ class ConfigurationTest {
                 "--tlscert=/flag/cert.pem");
         assertThat(loaded.configuration().tls())
                 .isEqualTo(new Configuration.Tls(
-                        TlsMode.MUTUAL, Path.of("/file/ca.pem"), Path.of("/flag/cert.pem"), Path.of("/env/key.pem")));
+                        TlsMode.MUTUAL,
+                        Path.of("/file/ca.pem"),
+                        Path.of("/flag/cert.pem"),
+                        Path.of("/env/key.pem"),
+                        Configuration.TlsProvider.AUTO));
         assertThat(sources(loaded, "tlsverify")).isEqualTo("environment DOCKER_TLS_VERIFY");
         assertThat(sources(loaded, "tlscacert")).isEqualTo(file() + ":1:15");
         assertThat(sources(loaded, "tlscert")).isEqualTo("flag --tlscert");

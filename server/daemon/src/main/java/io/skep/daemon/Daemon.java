@@ -12,6 +12,7 @@ import io.skep.api.usage.UsageSampler;
 import io.skep.api.volume.DataCheckRunner;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupScheduler;
+import io.skep.certs.tls.BoringSsl;
 import io.skep.common.EngineException;
 import io.skep.common.HostAndPort;
 import io.skep.common.NodeCondition;
@@ -61,6 +62,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
@@ -180,10 +182,12 @@ final class Daemon {
                 register("clock", new TrustedClock(configuration.dataRoot().resolve("clock"), conditions));
         schedule(CLOCK_CHECK, clock::check);
 
+        BoringSsl.unavailabilityWarning().ifPresent(LOG::warn);
         ServerCertificates serverCertificates = null;
         if (configuration.tls().mode() != TlsMode.OFF) {
             serverCertificates = ServerCertificates.open(configuration.tls(), clock);
             certificates = serverCertificates;
+            serverCertificates.logProvider();
             schedule(CERTIFICATE_CHECK, serverCertificates::check);
             schedule(EXPIRY_CHECK, serverCertificates::logExpiry);
             schedule(CERTIFICATE_CHECK, this::updateCertificateConditions);
@@ -428,7 +432,9 @@ final class Daemon {
 
     private List<String> warnings() {
         ServerCertificates current = certificates;
-        return current == null ? List.of() : current.expiryWarnings(Instant.now());
+        List<String> warnings = new ArrayList<>(current == null ? List.of() : current.expiryWarnings(Instant.now()));
+        BoringSsl.unavailabilityWarning().ifPresent(warnings::add);
+        return warnings;
     }
 
     private void updateCertificateConditions() {

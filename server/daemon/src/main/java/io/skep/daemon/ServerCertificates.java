@@ -1,9 +1,11 @@
 package io.skep.daemon;
 
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslProvider;
 import io.skep.api.TlsContexts;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.ExpiryWarnings;
+import io.skep.certs.tls.BoringSsl;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.certs.x509.Certificates;
 import io.skep.common.NodeCondition;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -46,7 +49,7 @@ final class ServerCertificates implements Supplier<SslContext> {
     private List<String> seen;
 
     /** The certificates in use and their TLS context. */
-    private record Loaded(TlsMaterial material, SslContext context) {}
+    private record Loaded(TlsMaterial material, SslContext context, Optional<String> reasonForJdk) {}
 
     private ServerCertificates(Tls tls, InstantSource clock) throws CredentialException, SSLException {
         this.tls = tls;
@@ -87,9 +90,17 @@ final class ServerCertificates implements Supplier<SslContext> {
         try {
             loaded = load(tls, clock);
             LOG.info("TLS certificates reloaded: new connections use {}", loaded.material());
+            logProvider();
         } catch (CredentialException | SSLException e) {
             LOG.warn("failed to reload TLS certificates, keeping the current ones: {}", e.getMessage());
         }
+    }
+
+    /** Logs why the slower TLS library is in use, if it is. */
+    void logProvider() {
+        loaded.reasonForJdk()
+                .ifPresent(reason ->
+                        LOG.info("api: using the JDK's TLS, which is slower than BoringSSL, because {}", reason));
     }
 
     /** Returns a warning for each certificate in use that expires soon. */
@@ -141,7 +152,13 @@ final class ServerCertificates implements Supplier<SslContext> {
     private static Loaded load(Tls tls, InstantSource clock) throws CredentialException, SSLException {
         boolean mutual = tls.mode() == TlsMode.MUTUAL;
         TlsMaterial material = TlsMaterial.load(mutual ? tls.caCertificates() : null, tls.certificate(), tls.key());
-        return new Loaded(material, TlsContexts.server(material, mutual, clock));
+        Optional<String> reasonForJdk = switch (tls.provider()) {
+            case AUTO -> TlsContexts.reasonForJdk(material, mutual);
+            case JDK -> Optional.of("tls-provider is jdk");
+            case BORINGSSL -> Optional.empty();
+        };
+        SslProvider provider = reasonForJdk.isPresent() ? SslProvider.JDK : BoringSsl.PROVIDER;
+        return new Loaded(material, TlsContexts.server(material, mutual, provider, clock), reasonForJdk);
     }
 
     /** Returns a text for each file that changes when the file does. */

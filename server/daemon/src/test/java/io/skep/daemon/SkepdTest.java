@@ -18,6 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -128,12 +129,52 @@ class SkepdTest {
         assertThat(dockerTls(port, certificates.resolve("ours/client")).exitCode())
                 .isZero();
 
+        assertThat(skepd.await("using the JDK's TLS")).contains("set tls-provider to boringssl");
+
         Path foreignClient = foreign.client("client", 2);
         Files.copy(ours.ca(), foreignClient.resolve("ca.pem"), StandardCopyOption.REPLACE_EXISTING);
         refused(skepd, port, foreignClient, "signed by an unknown CA");
         refused(skepd, port, ours.client("late", -1), "has expired");
         refused(skepd, port, ours.stranger(), "sent no certificate");
         refused(skepd, port, ours.server("not-a-client", 2), "not valid for client authentication");
+    }
+
+    @Test
+    void servesTlsAndWarnsWithoutBoringSsl() throws Exception {
+        assertThat(warningsOfTlsDaemon("-Dio.netty.handler.ssl.noOpenSsl=true")).contains("failed to load BoringSSL");
+    }
+
+    @Test
+    void usesBoringSslWithoutItsSymbolTable() throws Exception {
+        String name = "META-INF/native/libnetty_tcnative_linux_"
+                + (System.getProperty("os.arch").equals("aarch64") ? "aarch_64" : "x86_64") + ".so";
+        Path libraries = Files.createDirectories(directory.resolve("META-INF/native"));
+        try (InputStream library = ClassLoader.getSystemResourceAsStream(name)) {
+            Files.copy(Objects.requireNonNull(library), directory.resolve(name));
+        }
+        assertThat(TestProcess.run(List.of("strip", directory.resolve(name).toString()))
+                        .exitCode())
+                .isZero();
+        // The stripped copy also hides the one in the jar.
+        assertThat(warningsOfTlsDaemon("-Djava.library.path=" + libraries, "-Xbootclasspath/a:" + directory))
+                .doesNotContain("BoringSSL");
+    }
+
+    private String warningsOfTlsDaemon(String... javaOptions) throws Exception {
+        int port = freePort();
+        List<String> command = new ArrayList<>(command(
+                host(socket()),
+                "-H=tcp://127.0.0.1:" + port,
+                "--tlsverify",
+                "--tls-provider=boringssl",
+                tls("tlscacert", "ca.pem"),
+                tls("tlscert", "cert.pem"),
+                tls("tlskey", "key.pem")));
+        command.addAll(command.indexOf("-cp"), List.of(javaOptions));
+        ready(started(command));
+        assertThat(dockerTls(port, certificates.resolve("ours/client")).exitCode())
+                .isZero();
+        return docker(socket(), "info", "--format", "{{.Warnings}}");
     }
 
     private void refused(TestProcess skepd, int port, Path client, String reason) throws Exception {
@@ -472,6 +513,10 @@ class SkepdTest {
 
     /** Starts skepd in this test's directories. */
     private TestProcess start(String... flags) throws IOException {
+        return started(command(flags));
+    }
+
+    private List<String> command(String... flags) throws IOException {
         Path empty = directory.resolve("empty.json");
         Files.writeString(empty, "{}");
         List<String> all = new ArrayList<>(List.of(
@@ -481,7 +526,7 @@ class SkepdTest {
                 "--engine=none",
                 "--config-file=" + empty));
         all.addAll(List.of(flags));
-        return started(TestProcess.skepd(all.toArray(new String[0])));
+        return TestProcess.skepd(all.toArray(new String[0]));
     }
 
     private TestProcess activated(Path socket, String... flags) throws Exception {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.certs.x509.Certificates;
+import io.skep.certs.x509.KeyTypeStatement;
 import io.skep.certs.x509.PrivateKeys;
 import java.security.KeyPair;
 import java.security.NoSuchAlgorithmException;
@@ -74,10 +75,11 @@ final class ApiCertificateAuthority {
     }
 
     static ApiCertificateAuthority create(KeyType keyType, Duration validity, Instant now) throws CredentialException {
-        X500Name subject = uniqueSubject(Certificates.API_CA_NAME);
+        X500Name subject = uniqueSubject("skep API authority");
         KeyPair keyPair = keyType.generate();
         return new ApiCertificateAuthority(
-                selfSign(subject, keyPair.getPublic(), keyPair.getPrivate(), validity, now), keyPair.getPrivate());
+                selfSign(subject, keyPair.getPublic(), keyPair.getPrivate(), true, validity, now),
+                keyPair.getPrivate());
     }
 
     static ApiCertificateAuthority of(X509Certificate certificate, PrivateKey key, String what)
@@ -93,7 +95,9 @@ final class ApiCertificateAuthority {
 
     /** Returns a CA with the same key and subject and a new validity period. Issued certificates stay valid. */
     ApiCertificateAuthority renewed(Duration validity, Instant now) throws CredentialException {
-        return new ApiCertificateAuthority(selfSign(subject(), certificate.getPublicKey(), key, validity, now), key);
+        return new ApiCertificateAuthority(
+                selfSign(subject(), certificate.getPublicKey(), key, KeyTypeStatement.isIn(certificate), validity, now),
+                key);
     }
 
     /** Returns a new CA below this one. It expires with this one, and cannot sign further CAs. */
@@ -106,7 +110,14 @@ final class ApiCertificateAuthority {
         Instant end = requireUnexpired(now);
         return new ApiCertificateAuthority(
                 signAuthority(
-                        subject(), key, uniqueSubject(name), keyPair.getPublic(), new BasicConstraints(0), now, end),
+                        subject(),
+                        key,
+                        uniqueSubject(name),
+                        keyPair.getPublic(),
+                        new BasicConstraints(0),
+                        true,
+                        now,
+                        end),
                 keyPair.getPrivate());
     }
 
@@ -121,10 +132,22 @@ final class ApiCertificateAuthority {
     }
 
     private static X509Certificate selfSign(
-            X500Name subject, PublicKey publicKey, PrivateKey privateKey, Duration validity, Instant now)
+            X500Name subject,
+            PublicKey publicKey,
+            PrivateKey privateKey,
+            boolean statesKeyTypes,
+            Duration validity,
+            Instant now)
             throws CredentialException {
         return signAuthority(
-                subject, privateKey, subject, publicKey, new BasicConstraints(true), now, now.plus(validity));
+                subject,
+                privateKey,
+                subject,
+                publicKey,
+                new BasicConstraints(true),
+                statesKeyTypes,
+                now,
+                now.plus(validity));
     }
 
     private static X509Certificate signAuthority(
@@ -133,6 +156,7 @@ final class ApiCertificateAuthority {
             X500Name subject,
             PublicKey publicKey,
             BasicConstraints constraints,
+            boolean statesKeyTypes,
             Instant now,
             Instant end)
             throws CredentialException {
@@ -150,6 +174,9 @@ final class ApiCertificateAuthority {
                     Extension.subjectKeyIdentifier,
                     false,
                     new JcaX509ExtensionUtils().createSubjectKeyIdentifier(publicKey));
+            if (statesKeyTypes) {
+                builder.addExtension(KeyTypeStatement.extension());
+            }
             return RootCertificateAuthority.sign(builder, privateKey);
         } catch (NoSuchAlgorithmException | CertIOException e) {
             throw new IllegalStateException("failed to create CA certificate", e);

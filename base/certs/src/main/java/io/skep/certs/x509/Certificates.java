@@ -18,9 +18,6 @@ import java.util.Set;
 
 /** Helpers for X.509 certificates: PEM encoding, serial numbers and key strength. */
 public final class Certificates {
-    /** How the common name of an API CA that Skep has generated begins. */
-    public static final String API_CA_NAME = "skep API authority";
-
     private static final Set<Integer> CURVE_BITS = Set.of(256, 384, 521);
 
     private Certificates() {}

@@ -15,10 +15,13 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.Signature;
 import java.security.interfaces.ECKey;
+import java.security.interfaces.EdECKey;
 import java.security.interfaces.RSAKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.InvalidKeySpecException;
+import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.PSSParameterSpec;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +52,8 @@ public final class PrivateKeys {
     private static final int PASSPHRASE_ROUNDS = 210_000;
 
     private static final String PASSPHRASE_SCHEME = "PBEWithHmacSHA512AndAES_256";
+
+    private static final String PSS = "RSASSA-PSS";
 
     private PrivateKeys() {}
 
@@ -222,7 +227,9 @@ public final class PrivateKeys {
     private static final Map<String, String> FACTORIES = Map.of(
             PKCSObjectIdentifiers.rsaEncryption.getId(), "RSA",
             X9ObjectIdentifiers.id_ecPublicKey.getId(), "EC",
-            EdECObjectIdentifiers.id_Ed25519.getId(), "Ed25519");
+            EdECObjectIdentifiers.id_Ed25519.getId(), "Ed25519",
+            EdECObjectIdentifiers.id_Ed448.getId(), "Ed448",
+            PKCSObjectIdentifiers.id_RSASSA_PSS.getId(), PSS);
 
     private static PrivateKey fromInfo(PrivateKeyInfo info, String source)
             throws CredentialException, GeneralSecurityException, IOException {
@@ -241,22 +248,38 @@ public final class PrivateKeys {
             int bits = ec.getParams().getOrder().bitLength();
             return bits <= 256 ? "SHA256withECDSA" : bits <= 384 ? "SHA384withECDSA" : "SHA512withECDSA";
         }
-        if (key instanceof RSAKey) {
+        if (key.getAlgorithm().equals("RSA")) {
             return "SHA256withRSA";
         }
-        if (key.getAlgorithm().equals("EdDSA")) {
-            return "Ed25519";
+        if (key instanceof EdECKey edwards) {
+            return edwards.getParams().getName();
         }
-        throw new CredentialException("unsupported signing key algorithm " + key.getAlgorithm());
+        throw new CredentialException(
+                "unsupported signing key algorithm " + key.getAlgorithm() + "; use ECDSA, RSA or Ed25519");
+    }
+
+    private static Signature probeSignature(Key key, PublicKey certified)
+            throws GeneralSecurityException, CredentialException {
+        if (!key.getAlgorithm().equals(PSS)) {
+            return P256SignatureProvider.signature(signatureAlgorithm(key), key);
+        }
+        Signature signature = Signature.getInstance(PSS);
+        // Such a key may be restricted to one hash function.
+        signature.setParameter(
+                certified instanceof RSAKey rsa && rsa.getParams() != null
+                        ? rsa.getParams()
+                        : new PSSParameterSpec(
+                                "SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, PSSParameterSpec.TRAILER_FIELD_BC));
+        return signature;
     }
 
     public static boolean match(PublicKey publicKey, PrivateKey privateKey) {
         try {
             byte[] probe = "key pair probe".getBytes(StandardCharsets.US_ASCII);
-            Signature signer = P256SignatureProvider.signature(signatureAlgorithm(privateKey), privateKey);
+            Signature signer = probeSignature(privateKey, publicKey);
             signer.initSign(privateKey);
             signer.update(probe);
-            Signature verifier = P256SignatureProvider.signature(signatureAlgorithm(publicKey), publicKey);
+            Signature verifier = probeSignature(publicKey, publicKey);
             verifier.initVerify(publicKey);
             verifier.update(probe);
             return verifier.verify(signer.sign());

@@ -296,6 +296,21 @@ class CertificateDirectoryTest {
     }
 
     @Test
+    void onlyAGeneratedCaStatesItsKeyTypes() throws Exception {
+        CertificateDirectory.create(directory(), false, Duration.ofDays(20), null, now);
+        open().renew(List.of("ca"), Duration.ZERO, false, null, now);
+        assertThat(openssl("x509", "-text", "-in", "ca.pem"))
+                .contains("Skep: this CA certifies only RSA, P-256 and P-384 keys");
+
+        Files.delete(directory().resolve("ca.pem"));
+        openssl("req", "-x509", "-key", "ca-key.pem", "-subj", "/CN=skep API authority", "-out", "ca.pem");
+        open().renew(List.of("ca"), Duration.ZERO, false, null, now);
+        assertThat(openssl("x509", "-text", "-in", "ca.pem"))
+                .contains("CA:TRUE")
+                .doesNotContain("certifies only");
+    }
+
+    @Test
     void renewsCaWithSameKey() throws Exception {
         CertificateDirectory.create(directory(), false, Duration.ofDays(20), null, now);
         open().addFleet(HostsFile.parse("pi-1 10.0.0.11", "t"), OPTIONS, now);

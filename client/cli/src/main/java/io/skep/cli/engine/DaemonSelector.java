@@ -117,9 +117,9 @@ final class DaemonSelector {
     private @Nullable DaemonTls tlsFromVariables() {
         Path directory = isSet("DOCKER_CERT_PATH") ? Path.of(variable("DOCKER_CERT_PATH")) : config.path();
         if (isSet("DOCKER_TLS_VERIFY")) {
-            return new DaemonTls(directory, DaemonTls.Verification.CA_FILE, config);
+            return new DaemonTls(directory, DaemonTls.Verification.CA_FILE);
         }
-        return isSet("DOCKER_TLS") ? new DaemonTls(directory, DaemonTls.Verification.NONE, config) : null;
+        return isSet("DOCKER_TLS") ? new DaemonTls(directory, DaemonTls.Verification.NONE) : null;
     }
 
     private boolean isSet(String name) {

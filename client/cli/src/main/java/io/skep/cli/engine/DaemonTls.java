@@ -7,15 +7,12 @@ import io.skep.certs.x509.Certificates;
 import io.skep.http.EngineConnection;
 import io.skep.http.SocketEngineConnection;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.Stream;
@@ -32,9 +29,6 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client side of TLS, with {@code ca.pem}, {@code cert.pem} and {@code key.pem} from one directory. Thread-safe.
- *
- * <p>BoringSSL starts and encrypts several times faster than the JDK. It serves the usual case on Linux: TLS 1.3, a CA
- * file, and a certificate that lists the host literally. The JDK serves all others, and explains a failed handshake.
  */
 final class DaemonTls {
     /** What the daemon's certificate is verified against. */
@@ -51,14 +45,11 @@ final class DaemonTls {
     }
 
     private final Path directory;
-    private final Path cacheFile;
     private final Verification verification;
     private @Nullable SSLSocketFactory factory;
     private List<Long> loadedTimes = List.of();
-    private volatile boolean needsJdk;
 
-    DaemonTls(Path directory, Verification verification, DockerConfigDirectory config) {
-        this.cacheFile = config.path().resolve(".skep-verified");
+    DaemonTls(Path directory, Verification verification) {
         this.directory = directory;
         this.verification = verification;
     }
@@ -71,11 +62,8 @@ final class DaemonTls {
         return verification;
     }
 
-    /** Initializes the JDK's TLS if it will be needed. Its first signature check computes a large table. */
+    /** Initializes the JDK's TLS. Its first signature check computes a large table. */
     void preload() {
-        if (BoringSslSession.INSTALLED) {
-            return;
-        }
         try {
             var _ = factory();
             X509Certificate root = roots().getFirst();
@@ -87,62 +75,14 @@ final class DaemonTls {
 
     /** Returns a connection after its handshake. Its reads no longer time out. */
     EngineConnection connect(Connector connector, String host) throws IOException {
-        if (!needsJdk && verification == Verification.CA_FILE && BoringSslSession.isAvailable()) {
-            try {
-                return secure(connector.connect(), host, true);
-            } catch (SSLException _) {
-                // No request has been sent.
-            }
-        }
-        EngineConnection connection = secure(connector.connect(), host, false);
-        needsJdk = true;
-        return connection;
-    }
-
-    private EngineConnection secure(Socket transport, String host, boolean withBoringSsl) throws IOException {
+        Socket transport = connector.connect();
         try {
-            EngineConnection connection = withBoringSsl
-                    ? boringSslHandshake(transport, host)
-                    : SocketEngineConnection.watching(jdkHandshake(transport, host), transport);
+            EngineConnection connection = SocketEngineConnection.watching(handshake(transport, host), transport);
             transport.setSoTimeout(0);
             return connection;
         } catch (IOException e) {
             transport.close();
             throw e;
-        }
-    }
-
-    private EngineConnection boringSslHandshake(Socket transport, String host) throws IOException {
-        boolean identified = hasIdentity();
-        byte[] key = identified ? read("key.pem") : new byte[0];
-        CachingVerifier verifier = new CachingVerifier(cacheFile, read("ca.pem"), key);
-        BoringSslSession session = new BoringSslSession(chain -> verifier.trusts(chain, host, Instant.now()));
-        try {
-            if (!ExactNameTrustManager.isAddress(host)) {
-                session.setServerName(host);
-            }
-            if (identified) {
-                session.setIdentity(read("cert.pem"), key);
-            }
-            BoringSslConnection connection = new BoringSslConnection(transport, session);
-            connection.handshake();
-            return connection;
-        } catch (IOException e) {
-            session.close();
-            throw e instanceof SocketTimeoutException ? e : new SSLException(e);
-        }
-    }
-
-    /** Avoids {@link TlsMaterial#read}, because the first {@code ByteString} opens every jar. */
-    private byte[] read(String name) throws SSLException {
-        try (InputStream in = Files.newInputStream(directory.resolve(name))) {
-            byte[] pem = in.readNBytes(BoringSslSession.CHUNK_BYTES);
-            if (in.read() >= 0) {
-                throw new IOException(name + " is too large for BoringSSL's buffer");
-            }
-            return pem;
-        } catch (IOException e) {
-            throw new SSLException(e);
         }
     }
 
@@ -155,7 +95,7 @@ final class DaemonTls {
         return !Files.notExists(directory.resolve("cert.pem")) && !Files.notExists(directory.resolve("key.pem"));
     }
 
-    private Socket jdkHandshake(Socket transport, String host) throws IOException {
+    private Socket handshake(Socket transport, String host) throws IOException {
         SSLSocket socket = (SSLSocket) factory().createSocket(transport, host, transport.getPort(), true);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");

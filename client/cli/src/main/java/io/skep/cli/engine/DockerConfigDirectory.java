@@ -137,15 +137,15 @@ public record DockerConfigDirectory(Path path) {
                 tls(path.resolve("contexts", "tls", id, "docker"), endpoint.flag("SkipTLSVerify")));
     }
 
-    private @Nullable DaemonTls tls(Path directory, boolean skipVerification) {
+    private static @Nullable DaemonTls tls(Path directory, boolean skipVerification) {
         if (skipVerification) {
-            return new DaemonTls(directory, DaemonTls.Verification.NONE, this);
+            return new DaemonTls(directory, DaemonTls.Verification.NONE);
         }
         // An unreadable directory must give an error, not a connection without TLS.
         if (!Files.notExists(directory.resolve("ca.pem"))) {
-            return new DaemonTls(directory, DaemonTls.Verification.CA_FILE, this);
+            return new DaemonTls(directory, DaemonTls.Verification.CA_FILE);
         }
-        return Files.exists(directory) ? new DaemonTls(directory, DaemonTls.Verification.PUBLIC_ROOTS, this) : null;
+        return Files.exists(directory) ? new DaemonTls(directory, DaemonTls.Verification.PUBLIC_ROOTS) : null;
     }
 
     private Path metadata(String id) {

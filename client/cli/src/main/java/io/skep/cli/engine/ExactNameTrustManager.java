@@ -43,11 +43,11 @@ final class ExactNameTrustManager extends X509ExtendedTrustManager {
         jdk.checkServerTrusted(chain, type);
     }
 
-    static boolean isAddress(String host) {
+    private static boolean isAddress(String host) {
         return host.matches("[0-9.]+|.*:.*");
     }
 
-    static boolean lists(X509Certificate certificate, String host) throws CertificateException {
+    private static boolean lists(X509Certificate certificate, String host) throws CertificateException {
         Collection<List<?>> names = certificate.getSubjectAlternativeNames();
         return names != null && names.contains(List.of(isAddress(host) ? IP_ADDRESS : DNS_NAME, host));
     }

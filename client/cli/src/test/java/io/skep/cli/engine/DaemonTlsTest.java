@@ -73,18 +73,39 @@ final class DaemonTlsTest {
                 .hasMessageContaining("PKIX");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"rsa", "rsa-pss", "ed25519", "ed448", "ec -pkeyopt ec_paramgen_curve:P-521"})
+    void supportsEachTypeOfKey(String type, @TempDir Path files) throws Exception {
+        Process openssl = new ProcessBuilder("sh", "-ec", """
+                request="openssl req -x509 -nodes -newkey $0"
+                $request -subj /CN=ca -keyout ca.key -out ca.pem
+                $request -subj /CN=own -keyout key.pem -out cert.pem -CA ca.pem -CAkey ca.key -addext subjectAltName=DNS:oak
+                cp cert.pem server-cert.pem; cp key.pem server-key.pem""", type)
+                .directory(files.toFile())
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        assertThat(openssl.waitFor()).isZero();
+        try (var server = listen(files, "TLSv1.3", true)) {
+            assertThatThrownBy(() -> dial(server, files.toString(), "elm"))
+                    .hasMessageContaining("No subject alternative");
+            try (EngineConnection connection = dial(server, files.toString(), "oak")) {
+                connection.output().write(7);
+                assertThat(connection.input().read()).isEqualTo(7);
+            }
+        }
+    }
+
     @Test
     void supportsTls12() throws Exception {
         assertThat(connect("own", "oak", "TLSv1.2")).isEqualTo('!');
     }
 
     @Test
-    void boringSslCarriesBothDirectionsAtOnceAndEndsThemSeparately() throws Exception {
+    void carriesBothDirectionsAtOnceAndEndsThemSeparately() throws Exception {
         byte[] data = new byte[1_000_003];
         new Random(1).nextBytes(data);
         try (var server = listen("TLSv1.3", true);
                 EngineConnection connection = dial(server, "own/clients/ann", "oak")) {
-            assertThat(connection).isInstanceOf(BoringSslConnection.class);
             assertThat(connection.isOpen()).isTrue();
             FutureTask<byte[]> echo = new FutureTask<>(connection.input()::readAllBytes);
             Thread.startVirtualThread(echo);
@@ -115,7 +136,7 @@ final class DaemonTlsTest {
                 EngineConnection connection = dial(server, "own", "oak")) {
             assertThatIOException()
                     .isThrownBy(connection.input()::read)
-                    .withMessageMatching("TLS failed: alert .*certificate.*");
+                    .withMessageMatching(".*alert: .*certificate.*");
         }
     }
 
@@ -145,14 +166,16 @@ final class DaemonTlsTest {
     }
 
     private static EngineConnection dial(SSLServerSocket server, String files, String name) throws IOException {
-        return new DaemonTls(
-                        directory.resolve(files), DaemonTls.Verification.CA_FILE, new DockerConfigDirectory(directory))
+        return new DaemonTls(directory.resolve(files), DaemonTls.Verification.CA_FILE)
                 .connect(() -> new Socket(server.getInetAddress(), server.getLocalPort()), name);
     }
 
     /** Echoes its input, and then sends "!". It supports only P-256, which is not the client's first choice. */
     private static SSLServerSocket listen(String protocol, boolean verifiesClients) throws Exception {
-        Path oak = directory.resolve("own/machines/oak");
+        return listen(directory.resolve("own/machines/oak"), protocol, verifiesClients);
+    }
+
+    private static SSLServerSocket listen(Path oak, String protocol, boolean verifiesClients) throws Exception {
         TlsIdentity identity = new TlsIdentity(
                 TlsMaterial.load(oak.resolve("ca.pem"), oak.resolve("server-cert.pem"), oak.resolve("server-key.pem")),
                 InstantSource.system());
@@ -179,7 +202,7 @@ final class DaemonTlsTest {
         return server;
     }
 
-    static void skep(String... arguments) {
+    private static void skep(String... arguments) {
         PrintWriter out = new PrintWriter(Writer.nullWriter());
         CommandContext terminal = new CommandContext(out, out, Map.of(), InstantSource.system(), _ -> new char[0]);
         assertThat(Main.run(terminal, arguments)).isZero();

@@ -170,7 +170,7 @@ final class LogConnection implements AutoCloseable {
 
     /** Reloads the certificates for each connection, because they may have been renewed. */
     private static SslContext tls(LogServer.Tls server) throws IOException {
-        SslContextBuilder builder = SslContextBuilder.forClient();
+        SslContextBuilder builder = SslContextBuilder.forClient().endpointIdentificationAlgorithm("HTTPS");
         if (server.skipVerify()) {
             builder.trustManager(InsecureTrustManagerFactory.INSTANCE).endpointIdentificationAlgorithm("");
         } else if (!server.ca().isEmpty()) {

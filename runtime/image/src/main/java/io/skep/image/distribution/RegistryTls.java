@@ -5,7 +5,6 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.skep.certs.CredentialException;
 import io.skep.certs.tls.BoringSsl;
-import io.skep.certs.tls.ChainTrustManager;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.linux.HostCertificates;
@@ -28,7 +27,6 @@ import java.util.TreeSet;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
-import javax.net.ssl.X509TrustManager;
 
 /**
  * Loads the TLS configuration of registries from one directory per {@code host:port}. {@code *.crt} files are CA
@@ -84,9 +82,13 @@ final class RegistryTls {
             SslContextBuilder builder = own.isEmpty() ? BoringSsl.client() : BoringSsl.client(keyManager(own));
             TrustManager trust = anyCertificate
                     ? TlsIdentity.unverifiedServerTrust()
-                    : new ChainTrustManager((X509TrustManager) host.trust(roots).getTrustManagers()[0]);
-            return BoringSsl.buildForAnyPeerKey(
-                    builder.trustManager(trust).sslProvider(jdk ? SslProvider.JDK : BoringSsl.PROVIDER));
+                    : host.trust(roots).getTrustManagers()[0];
+            boolean supported = own.stream()
+                    .allMatch(each -> BoringSsl.supports(each.chain().getFirst().getPublicKey()));
+            return builder.sslProvider(jdk || !supported ? SslProvider.JDK : BoringSsl.PROVIDER)
+                    .trustManager(trust)
+                    .endpointIdentificationAlgorithm("HTTPS")
+                    .build();
         } catch (GeneralSecurityException e) {
             throw new IOException("failed to configure TLS for registry: " + e.getMessage(), e);
         }

@@ -24,8 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -299,11 +298,8 @@ final class RegistryTransport {
             // A request without a body connects only now.
             var _ = status(connection);
             return connection;
-        } catch (SSLException e) {
-            if (!reason(e).contains("HANDSHAKE_FAILURE")) {
-                throw e;
-            }
-            // The server may have an RSASSA-PSS or Ed448 key, which BoringSSL lacks.
+        } catch (SSLHandshakeException _) {
+            // The server or its CA may have a key that BoringSSL does not support. The verification is the same.
             Set<String> authorities = authorities(endpoint, uri);
             sockets.put(authorities, registries.sockets(authorities, endpoint.skipsVerification(), true));
             return sendOnce(endpoint, request, uri, authorization);
@@ -388,12 +384,8 @@ final class RegistryTransport {
                 sockets.put(authorities, factory);
             }
         }
-        HttpURLConnection connection = registries.open(
+        return registries.open(
                 uri, storing && silence.compareTo(UPLOAD_READ_TIMEOUT) < 0 ? UPLOAD_READ_TIMEOUT : silence, factory);
-        if (connection instanceof HttpsURLConnection secure && endpoint.skipsVerification()) {
-            secure.setHostnameVerifier((host, session) -> true);
-        }
-        return connection;
     }
 
     private static void sendBody(HttpURLConnection connection, Body body) throws IOException {

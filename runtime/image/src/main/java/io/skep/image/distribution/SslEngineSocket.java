@@ -240,20 +240,14 @@ final class SslEngineSocket extends SSLSocket {
         return engine.getSession();
     }
 
-    /**
-     * The engine verifies no host name. {@code HttpsURLConnection} does that itself if a socket names another algorithm
-     * than HTTPS.
-     */
     @Override
     public SSLParameters getSSLParameters() {
-        SSLParameters parameters = new SSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("none");
-        return parameters;
+        return engine.getSSLParameters();
     }
 
     @Override
     public void setSSLParameters(SSLParameters value) {
-        throw new UnsupportedOperationException("this socket cannot verify host names");
+        engine.setSSLParameters(value);
     }
 
     @Override

@@ -64,6 +64,7 @@ final class SslEngineSocketTest {
     private final Set<InetSocketAddress> clients = ConcurrentHashMap.newKeySet();
     private volatile String protocol = "TLSv1.3";
     private boolean jdk;
+    private boolean keyNeedsJdk;
     private HttpsServer server;
 
     @BeforeEach
@@ -84,17 +85,20 @@ final class SslEngineSocketTest {
 
     /** Starts the server. The CA and the certificate of both sides have this type of key. */
     private void start(String type) throws Exception {
-        serve(certificates(type));
+        serve(certificates(type, type));
     }
 
-    private Path certificates(String type) throws Exception {
+    private static String request(String type) {
+        return "openssl req -x509 -nodes -newkey " + (type.startsWith("P-") ? "ec -pkeyopt ec_paramgen_curve:" : "")
+                + type;
+    }
+
+    private Path certificates(String ca, String type) throws Exception {
         Path files = Files.createDirectories(directory.resolve(HOST));
-        String request = "openssl req -x509 -nodes -newkey "
-                + (type.startsWith("P-") ? "ec -pkeyopt ec_paramgen_curve:" : "") + type;
         Process openssl = new ProcessBuilder(
                         "sh",
                         "-c",
-                        request + " -subj /CN=ca -keyout ca.secret -out ca.crt && " + request
+                        request(ca) + " -subj /CN=ca -keyout ca.secret -out ca.crt && " + request(type)
                                 + " -subj /CN=own -keyout own.key -out own.cert -CA ca.crt -CAkey ca.secret -addext subjectAltName=IP:"
                                 + HOST)
                 .directory(files.toFile())
@@ -128,7 +132,7 @@ final class SslEngineSocketTest {
         SslContext context = new RegistryTls(directory, host)
                 .context(List.of(HOST), anyCertificate, jdk)
                 .orElseThrow();
-        assertThat(context).isInstanceOf(jdk ? JdkSslContext.class : OpenSslContext.class);
+        assertThat(context).isInstanceOf(jdk || keyNeedsJdk ? JdkSslContext.class : OpenSslContext.class);
         return new ReachableSocketFactory(context, new ReachableAddresses(InetAddress::getAllByName));
     }
 
@@ -156,9 +160,12 @@ final class SslEngineSocketTest {
                 "P-256",
                 "P-384",
                 "P-521",
-                "ed25519"
+                "ed25519",
+                "ed448",
+                "rsa-pss"
             })
     void transfersWithEachTypeOfKeyAndReusesTheConnection(String type) throws Exception {
+        keyNeedsJdk = Set.of("P-521", "ed25519", "ed448", "rsa-pss").contains(type);
         start(type);
         assertTransfers();
     }
@@ -171,9 +178,19 @@ final class SslEngineSocketTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"rsa-pss, -tls1_3", "rsa-pss, -tls1_2"})
-    void retriesWithTheJdkForKeysThatBoringSslLacks(String type, String version) throws Exception {
-        Path files = certificates(type);
+    @CsvSource({
+        "rsa-pss, rsa-pss, -tls1_3",
+        "rsa-pss, rsa-pss, -tls1_2",
+        "P-256, P-521, -tls1_3",
+        "P-256, P-521, -tls1_2",
+        "P-256, ed25519, -tls1_3",
+        "P-256, ed25519, -tls1_2",
+        "ed25519, P-256, -tls1_3",
+        "ed448, P-256, -tls1_2",
+        "P-521, P-256, -tls1_3"
+    })
+    void reachesOpenSslWithKeysThatBoringSslLacks(String ca, String type, String version) throws Exception {
+        Path files = certificates(ca, type);
         Process openssl = new ProcessBuilder(
                         "openssl",
                         "s_server",
@@ -198,7 +215,8 @@ final class SslEngineSocketTest {
             Map<String, String> trusting =
                     Map.of("SSL_CERT_FILE", files.resolve("ca.crt").toString());
             ping(HOST + port, trusting, false);
-            assertThatThrownBy(() -> ping("localhost" + port, trusting, false)).hasMessageContaining("hostname");
+            assertThatThrownBy(() -> ping("localhost" + port, trusting, false))
+                    .hasMessageContaining("matching localhost");
             assertThatThrownBy(() -> ping(HOST + port, Map.of(), false)).hasMessageContaining("certification path");
             ping("localhost" + port, Map.of(), true);
         } finally {
@@ -209,7 +227,7 @@ final class SslEngineSocketTest {
     /** The server is the JDK, because some hosts disable Ed448 in OpenSSL. */
     @Test
     void reachesRegistryWithEd448Key() throws Exception {
-        Path files = certificates("ed448");
+        Path files = certificates("ed448", "ed448");
         Process export = new ProcessBuilder(
                         "sh",
                         "-c",
@@ -249,11 +267,14 @@ final class SslEngineSocketTest {
         }
     }
 
-    @Test
-    void verifiesNameAndIssuer() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void verifiesNameAndIssuer(boolean withJdk) throws Exception {
+        jdk = withJdk;
         start("P-256");
         assertThatThrownBy(() -> assertEchoes(sockets(false), "localhost", 1))
-                .hasMessageContainingAll("hostname", "localhost");
+                .isInstanceOf(SSLHandshakeException.class)
+                .hasMessageContaining("matching localhost");
         Files.delete(directory.resolve(HOST, "ca.crt"));
         assertThatThrownBy(() -> assertEchoes(sockets(false), HOST, 1))
                 .isInstanceOf(SSLHandshakeException.class)

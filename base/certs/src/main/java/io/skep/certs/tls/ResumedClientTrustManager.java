@@ -9,13 +9,14 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * A trust manager that verifies a peer's chain, but no host name. It hides Netty's engine, whose list of algorithms
- * lacks Ed25519. It also verifies resumed sessions, because BoringSSL's TLS 1.3 tickets last for days.
+ * A server's trust manager that also verifies the client of a resumed session, because a TLS 1.3 ticket can outlast its
+ * certificate. It trusts no server, as it knows no host name.
  */
-public final class ChainTrustManager extends X509ExtendedTrustManager implements ResumableX509ExtendedTrustManager {
+public final class ResumedClientTrustManager extends X509ExtendedTrustManager
+        implements ResumableX509ExtendedTrustManager {
     private final X509TrustManager trust;
 
-    public ChainTrustManager(X509TrustManager trust) {
+    public ResumedClientTrustManager(X509TrustManager trust) {
         this.trust = trust;
     }
 
@@ -26,7 +27,7 @@ public final class ChainTrustManager extends X509ExtendedTrustManager implements
 
     @Override
     public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine) throws CertificateException {
-        trust.checkServerTrusted(chain, "UNKNOWN");
+        throw notForServers();
     }
 
     @Override
@@ -46,17 +47,21 @@ public final class ChainTrustManager extends X509ExtendedTrustManager implements
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        trust.checkServerTrusted(chain, type);
+        throw notForServers();
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        trust.checkServerTrusted(chain, type);
+        throw notForServers();
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        trust.checkServerTrusted(chain, type);
+        throw notForServers();
+    }
+
+    private static CertificateException notForServers() {
+        return new CertificateException("this trust manager verifies only clients");
     }
 
     @Override

@@ -1,0 +1,98 @@
+package io.skep.apitypes.backup;
+
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.json.JsonName;
+import io.skep.apitypes.json.OmitEmpty;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The backup settings and the latest results. Without a repository, the settings are absent.
+ *
+ * @param location the repository
+ * @param intervalSeconds the time between backups: 10 seconds to 31 days, or 0 for no schedule
+ * @param offsetSeconds a time of day at which one starts, counted from midnight UTC
+ * @param checkIntervalSeconds the time between checks: up to 366 days, or 0 for none
+ * @param keepLast the number of latest backups to keep: 1 to 10,000
+ * @param keepDaily the number of days for which one backup each is kept: up to 10,000
+ * @param keepWeekly the same for weeks
+ * @param keepMonthly the same for months
+ * @param maxDowntimeSeconds how long a backup may pause or stop a volume's tasks: 1 second to 1 day
+ * @param created true if this request has created the repository
+ * @param rehearsal true if the cluster is the rehearsal of a restore
+ * @param nextRun when the next scheduled run is due
+ * @param steps the steps of a complete run
+ * @param mounts the mounts of all services; absent only before Skep 0.3
+ * @param warnings about unprotected mounts, and the repository's location
+ */
+public record BackupOverview(
+        @OmitEmpty String location,
+        @Nullable Long intervalSeconds,
+        @Nullable Long offsetSeconds,
+        @Nullable Long checkIntervalSeconds,
+        @Nullable Long keepLast,
+        @Nullable Long keepDaily,
+        @Nullable Long keepWeekly,
+        @Nullable Long keepMonthly,
+        @Nullable Long maxDowntimeSeconds,
+        @OmitEmpty boolean created,
+        @OmitEmpty boolean rehearsal,
+        @Nullable Instant nextRun,
+        List<Step> steps,
+        @Nullable List<Mount> mounts,
+        List<String> warnings) {
+    /**
+     * The latest result of one step.
+     *
+     * @param name {@code volume NAME}, {@code registry}, {@code files}, {@code state}, {@code retention} or
+     *     {@code check}
+     * @param lastSuccess when it last succeeded
+     * @param error why the last attempt failed
+     * @param overdue whether it has missed its schedule
+     * @param running whether it is running
+     */
+    public record Step(
+            String name,
+            @Nullable Instant lastSuccess,
+            @OmitEmpty String error,
+            boolean overdue,
+            boolean running) {}
+
+    /**
+     * The protection of one mount.
+     *
+     * @param service the service's name
+     * @param target the path in the container
+     * @param source in words, such as {@code volume data} or {@code bind /srv/data}
+     * @param status whether its data is backed up
+     * @param reason explains the status
+     * @param hints how to protect an unprotected mount
+     */
+    public record Mount(
+            String service,
+            String target,
+            String source,
+            Protection status,
+            @OmitEmpty String reason,
+            List<Hint> hints) {}
+
+    /** Whether a mount's data survives the loss of its node. */
+    public enum Protection {
+        /** Skep backs it up. */
+        @JsonName("backed up")
+        BACKED_UP,
+        /** A label says that another tool backs it up. */
+        @JsonName("backed up elsewhere")
+        BACKED_UP_ELSEWHERE,
+        /** It may be lost. */
+        DISPOSABLE,
+        /** It has no backup. */
+        UNPROTECTED,
+        /** It needs no backup, for example because it is read-only. */
+        @JsonName("not data")
+        NOT_DATA,
+        /** A value of a newer release. */
+        UNKNOWN
+    }
+}

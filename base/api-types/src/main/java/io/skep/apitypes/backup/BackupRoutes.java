@@ -1,0 +1,67 @@
+package io.skep.apitypes.backup;
+
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+
+/**
+ * Repository backups. These requests respond when the work is done, which can take hours. No response contains
+ * credentials.
+ */
+public final class BackupRoutes {
+    /** Returns the settings, the latest results, and the protection of each mount. */
+    public static final ApiRoute<None, None, BackupOverview> STATUS =
+            ApiRoute.of("GET", "/skep/backup").returns(BackupOverview.class);
+
+    /** Changes the repository or the settings, or disables backups. */
+    public static final ApiRoute<None, BackupConfiguration, BackupOverview> CONFIGURE =
+            ApiRoute.of("POST", "/skep/backup").takes(BackupConfiguration.class).returns(BackupOverview.class);
+
+    /** Backs up now. */
+    public static final ApiRoute<None, BackupRunReport.Request, BackupRunReport> RUN = ApiRoute.of(
+                    "POST", "/skep/backup/run")
+            .takes(BackupRunReport.Request.class)
+            .returns(BackupRunReport.class);
+
+    /** Cancels running backups and checks. */
+    public static final ApiRoute<None, BackupCancellation, None> CANCEL =
+            ApiRoute.of("POST", "/skep/backup/cancel").takes(BackupCancellation.class);
+
+    /** Verifies the repository. Responds with 500 if the check fails. */
+    public static final ApiRoute<None, None, BackupCheckReport> CHECK =
+            ApiRoute.of("POST", "/skep/backup/check").returns(BackupCheckReport.class);
+
+    /** Lists the cluster's snapshots. */
+    public static final ApiRoute<None, None, BackupSnapshots> SNAPSHOTS =
+            ApiRoute.of("GET", "/skep/backup/snapshots").returns(BackupSnapshots.class);
+
+    /** Returns the cluster state from a repository, as an age file. Any node serves it, also outside a swarm. */
+    public static final ApiRoute<None, StateFetchRequest, None> FETCH_STATE = ApiRoute.of("POST", "/skep/backup/fetch")
+            .takes(StateFetchRequest.class)
+            .returnsBytes("application/octet-stream");
+
+    /** Previews the restore of a volume on a node. */
+    public static final ApiRoute<VolumeRestorePreview.Query, None, VolumeRestorePreview> PREVIEW_VOLUME_RESTORE =
+            ApiRoute.of("GET", "/skep/volumes/{name}/restore")
+                    .withQuery(VolumeRestorePreview.Query.class)
+                    .returns(VolumeRestorePreview.class);
+
+    /** Replaces a volume's data with a backup. */
+    public static final ApiRoute<None, VolumeRestoreReport.Request, VolumeRestoreReport> RESTORE_VOLUME = ApiRoute.of(
+                    "POST", "/skep/volumes/{name}/restore")
+            .takes(VolumeRestoreReport.Request.class)
+            .returns(VolumeRestoreReport.class);
+
+    /** Loads the images of the cluster registry from the repository. */
+    public static final ApiRoute<None, RestoredSnapshot.Request, RestoredSnapshot> RESTORE_REGISTRY = ApiRoute.of(
+                    "POST", "/skep/registry/restore")
+            .takes(RestoredSnapshot.Request.class)
+            .returns(RestoredSnapshot.class);
+
+    /** Loads the shipped files from the repository. */
+    public static final ApiRoute<None, RestoredSnapshot.Request, RestoredSnapshot> RESTORE_SHIPPED_FILES = ApiRoute.of(
+                    "POST", "/skep/files/restore")
+            .takes(RestoredSnapshot.Request.class)
+            .returns(RestoredSnapshot.class);
+
+    private BackupRoutes() {}
+}

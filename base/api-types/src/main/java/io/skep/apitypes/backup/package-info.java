@@ -1,0 +1,5 @@
+/** Backups and restores. */
+@NullMarked
+package io.skep.apitypes.backup;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,27 @@
+package io.skep.apitypes.volume;
+
+/**
+ * A file or directory of a node's volume.
+ *
+ * @param path starts at the volume's root
+ * @param bind the host path, if the volume is a bind's record
+ * @param shared whether the volume is on the cluster file system
+ * @param after for a listing, the {@code Next} of the previous page
+ * @param match for a listing, a text that the names contain
+ * @param limit for a listing, the number of entries
+ * @param snapshot for a restore, the ID of the snapshot
+ */
+public record LocalFileQuery(
+        String path, String bind, boolean shared, String after, String match, String limit, String snapshot) {
+    public static LocalFileQuery of(String path, String bind, boolean shared) {
+        return new LocalFileQuery(path, bind, shared, "", "", "", "");
+    }
+
+    public LocalFileQuery withPage(VolumeFileList.Query page) {
+        return new LocalFileQuery(path, bind, shared, page.after(), page.match(), page.limit(), snapshot);
+    }
+
+    public LocalFileQuery withSnapshot(String id) {
+        return new LocalFileQuery(path, bind, shared, after, match, limit, id);
+    }
+}

@@ -1,0 +1,69 @@
+package io.skep.apitypes.volume;
+
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+
+/** The requests that managers send to a node about its volumes. */
+public final class LocalVolumeCalls {
+    /** Takes one name per line, or nothing for all volumes, and returns {@code LocalVolumes}. */
+    public static final ApiRoute<VolumeDetails.Query, None, None> LIST = ApiRoute.of("POST", "/skep/local-volumes")
+            .withQuery(VolumeDetails.Query.class)
+            .takesBytes("text/plain")
+            .returnsBytes("application/x-protobuf");
+
+    /** Deletes a volume. Succeeds if the node does not have it. */
+    public static final ApiRoute<None, None, None> REMOVE =
+            ApiRoute.of("DELETE", "/skep/local-volumes/{name}").returnsNoBody(204);
+
+    /** Completes the paths of a {@code VolumeSurvey}. */
+    public static final ApiRoute<None, None, None> BIND_SOURCES = ApiRoute.of(
+                    "POST", "/skep/local-volumes/bind-sources")
+            .takesBytes("application/x-protobuf")
+            .returnsBytes("application/x-protobuf");
+
+    /** Completes the places of a {@code DataContents}. */
+    public static final ApiRoute<None, None, None> CONTENTS = ApiRoute.of("POST", "/skep/local-volumes/contents")
+            .takesBytes("application/x-protobuf")
+            .returnsBytes("application/x-protobuf");
+
+    /** Receives the data of an import. */
+    public static final ApiRoute<VolumeImportQuery, None, None> IMPORT = ApiRoute.of(
+                    "POST", "/skep/local-volumes/{name}/import")
+            .withQuery(VolumeImportQuery.class)
+            .returnsBytes("application/octet-stream")
+            .withStatus(101, 200);
+
+    /** Installs the data of an import, and returns the name of the volume that keeps the former data. */
+    public static final ApiRoute<ImportedVolume.Receipt, None, None> COMMIT_IMPORT = ApiRoute.of(
+                    "POST", "/skep/local-volumes/{name}/import/commit")
+            .withQuery(ImportedVolume.Receipt.class)
+            .returnsBytes("text/plain");
+
+    /** Sends the data of an export. */
+    public static final ApiRoute<VolumeExportQuery, None, None> EXPORT = ApiRoute.of(
+                    "POST", "/skep/local-volumes/{name}/export")
+            .withQuery(VolumeExportQuery.class)
+            .returnsBytes("application/octet-stream")
+            .withStatus(101, 200);
+
+    /** Lists one page of a directory. */
+    public static final ApiRoute<LocalFileQuery, None, VolumeFileList> LIST_FILES = ApiRoute.of(
+                    "GET", "/skep/local-volumes/{name}/files")
+            .withQuery(LocalFileQuery.class)
+            .returns(VolumeFileList.class);
+
+    /** Returns a file, or a tar archive of a directory. */
+    public static final ApiRoute<LocalFileQuery, None, None> DOWNLOAD_FILE = ApiRoute.of(
+                    "GET", "/skep/local-volumes/{name}/files/content")
+            .withQuery(LocalFileQuery.class)
+            .returnsBytes("application/octet-stream");
+
+    /** Takes a {@code BackupRepository}, restores a path from it, and returns the new path of the former version. */
+    public static final ApiRoute<LocalFileQuery, None, None> RESTORE_FILE = ApiRoute.of(
+                    "POST", "/skep/local-volumes/{name}/files/restore")
+            .withQuery(LocalFileQuery.class)
+            .takesBytes("application/x-protobuf")
+            .returnsBytes("text/plain");
+
+    private LocalVolumeCalls() {}
+}

@@ -1,0 +1,11 @@
+package io.skep.apitypes.volume;
+
+/**
+ * A file or directory of a volume or of its backup.
+ *
+ * @param path starts at the volume's root
+ * @param at selects a backup, as {@code latest} or a time in RFC 3339 format; without it, a download reads the live
+ *     volume, and a restore the latest backup
+ * @param cluster the ID of another cluster whose backup to read; only for administrators
+ */
+public record VolumeFileQuery(String path, String at, String cluster) {}

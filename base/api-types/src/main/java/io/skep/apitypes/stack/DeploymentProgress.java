@@ -1,6 +1,7 @@
 package io.skep.apitypes.stack;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The health of a stack's services.
@@ -16,12 +17,33 @@ public record DeploymentProgress(String since, String deployment, List<ServiceSt
      * @param name the service's name
      * @param status a line for the user
      * @param problem why it is not healthy; empty if it is
+     * @param problemCode the same for programs
      * @param failed whether waiting longer is pointless
      * @param blocked whether its tasks wait for another service
      * @param failedTask the ID of the task whose log may show the cause, or empty
      */
     public record ServiceState(
-            String name, String status, String problem, boolean failed, boolean blocked, String failedTask) {}
+            String name,
+            String status,
+            String problem,
+            @Nullable ProblemCode problemCode,
+            boolean failed,
+            boolean blocked,
+            String failedTask) {}
+
+    /** Why a service is not healthy. */
+    public enum ProblemCode {
+        /** A task waits to be started. */
+        NOT_STARTED,
+        /** A task has failed. */
+        TASK_FAILED,
+        /** A task runs, but does not listen on its ports. */
+        NOT_LISTENING,
+        /** The service has not yet become healthy, or the job has not completed. */
+        NOT_READY,
+        /** A value of a newer release. */
+        UNKNOWN
+    }
 
     /**
      * Which services and failures to consider.

@@ -64,7 +64,7 @@ public final class DeploymentRoutes {
             .withQuery(DeploymentProgress.Query.class)
             .returns(DeploymentProgress.class);
 
-    /** Lists deployments, newest first. */
+    /** Lists deployments, newest first. {@code Direct} ones are only in the history. */
     public static final ApiRoute<StackDeployment.ListQuery, None, List<StackDeployment>> LIST = ApiRoute.of(
                     "GET", "/skep/stack-updates")
             .withQuery(StackDeployment.ListQuery.class)

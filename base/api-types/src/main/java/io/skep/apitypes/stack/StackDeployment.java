@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param finishedAt when it ended, in RFC 3339; empty until then
  * @param services the services that it changes or removes
  * @param plain whether it is a plain deployment, and not a safe update
+ * @param direct whether it only records requests for single services, such as from the docker CLI, whose health was not
+ *     judged
  * @param first whether it is the stack's first
  * @param applied the services that it has changed
  * @param pending the rest of {@code Services}
@@ -36,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param keptVolumes the volumes with the data that a restore replaced
  * @param canRollBackData whether its copy still exists
  * @param copyEnd why its copy is gone
+ * @param copyEndCode the same for programs
  * @param unrestoredVolumes for a rollback, the volumes whose copy was used before
  * @param changes a line for each of up to 20 changed services
  * @param returnsTo for a rollback, the number that it returns to
@@ -64,6 +67,7 @@ public record StackDeployment(
         String finishedAt,
         List<String> services,
         boolean plain,
+        @OmitEmpty boolean direct,
         boolean first,
         List<String> applied,
         List<String> pending,
@@ -74,6 +78,7 @@ public record StackDeployment(
         List<String> keptVolumes,
         boolean canRollBackData,
         String copyEnd,
+        @Nullable CopyEndCode copyEndCode,
         List<String> unrestoredVolumes,
         List<String> changes,
         @Nullable Long returnsTo,
@@ -137,6 +142,11 @@ public record StackDeployment(
      * @param abandon whether to end it as it is, and undo nothing
      */
     public record CancelQuery(boolean abandon) {}
+
+    /** Returns whether Skep deleted its copy early, also if the manager sent no code. */
+    public boolean wasCopyEvicted() {
+        return (copyEndCode != null ? copyEndCode : CopyEndCode.ofStored(copyEnd)) == CopyEndCode.EVICTED;
+    }
 
     public boolean isIn(Phase... phases) {
         return List.of(phases).contains(phase);

@@ -1,9 +1,15 @@
 package io.skep.cli.stack;
 
+import static java.util.Objects.requireNonNullElse;
+
+import io.skep.apitypes.follow.FollowRoutes;
+import io.skep.apitypes.follow.FollowedStackDetails;
+import io.skep.apitypes.follow.FollowedStackDetails.Deployment;
+import io.skep.apitypes.follow.FollowedStackDetails.State;
+import io.skep.apitypes.follow.SyncQuery;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -14,12 +20,11 @@ import java.util.Set;
 
 /** The requests for one followed stack. */
 record FollowedStackClient(ApiClient api, String name) {
-    static final String PATH = "/skep/followed-stacks";
-
     private static final int SHORT_COMMIT_LENGTH = 7;
 
-    String path() {
-        return PATH + "/" + ApiRequest.encode(name);
+    /** Returns the stack, with empty fields if it follows no repository. */
+    FollowedStackDetails find() throws IOException {
+        return api.findOrEmpty(FollowRoutes.INSPECT.at(name));
     }
 
     static String abbreviate(String commit) {
@@ -27,14 +32,14 @@ record FollowedStackClient(ApiClient api, String name) {
     }
 
     void sync(boolean force) throws IOException {
-        api.download(ApiRequest.of("POST", path() + "/sync?force=" + force));
+        api.call(FollowRoutes.SYNC.at(name).withQuery(new SyncQuery(force)));
     }
 
     /** Returns the number of the last deployment that has finished, or zero. */
     long lastFinished() throws IOException {
-        return api.find(path()).list("Deployments").stream()
-                .filter(deployment -> !deployment.text("FinishedAt").isEmpty())
-                .mapToLong(deployment -> deployment.number("Number"))
+        return find().deployments().stream()
+                .filter(deployment -> !deployment.finishedAt().isEmpty())
+                .mapToLong(deployment -> deployment.number())
                 .max()
                 .orElse(0);
     }
@@ -48,40 +53,46 @@ record FollowedStackClient(ApiClient api, String name) {
     void await(CommandContext terminal, long known) throws IOException, InterruptedException {
         PollLoop.OutageLimit outage = terminal.outageLimit("the deployment");
         Set<Long> announced = new HashSet<>();
-        JsonView stack = PollLoop.backingOff(Duration.ofMillis(100), 5).until(_ -> {
-            Optional<JsonView> current = outage.attempt(() -> api.find(path()));
-            for (JsonView deployment : since(current.orElse(JsonView.EMPTY), known)) {
-                if (announced.add(deployment.number("Number"))) {
-                    terminal.out().println("Deploying commit " + abbreviate(deployment.text("Commit")));
-                    terminal.out().flush();
-                }
-            }
-            return current.filter(each -> !Set.of("checking", "deploying").contains(each.text("State")));
-        });
-        since(stack, known).forEach(deployment -> deployment.text("Log").lines().forEach(terminal.out()::println));
-        String error = stack.text("Error");
-        switch (stack.text("State")) {
-            case "deployed" ->
-                terminal.out()
-                        .println("Stack " + name + " is at commit " + abbreviate(stack.text("AppliedCommit")) + ".");
-            case "failed" ->
-                throw new IOException("failed to deploy commit " + abbreviate(stack.text("HeadCommit")) + ": " + error
+        FollowedStackDetails stack = PollLoop.backingOff(Duration.ofMillis(100), 5)
+                .until(_ -> {
+                    Optional<FollowedStackDetails> current = outage.attempt(this::find);
+                    for (Deployment deployment :
+                            current.map(each -> since(each, known)).orElse(List.of())) {
+                        if (announced.add(deployment.number())) {
+                            terminal.out().println("Deploying commit " + abbreviate(deployment.commit()));
+                            terminal.out().flush();
+                        }
+                    }
+                    return current.filter(
+                            each -> !Set.of(State.CHECKING, State.DEPLOYING).contains(each.state()));
+                });
+        since(stack, known)
+                .forEach(deployment ->
+                        requireNonNullElse(deployment.log(), "").lines().forEach(terminal.out()::println));
+        if (stack.name().isEmpty()) {
+            throw new IOException("stack " + name + " no longer follows a repository");
+        }
+        String error = stack.error();
+        switch (stack.state()) {
+            case DEPLOYED ->
+                terminal.out().println("Stack " + name + " is at commit " + abbreviate(stack.appliedCommit()) + ".");
+            case FAILED ->
+                throw new IOException("failed to deploy commit " + abbreviate(stack.headCommit()) + ": " + error
                         + "; push a fix, or retry with: skep stack sync --force " + name);
-            case "waiting" ->
-                throw new IOException("commit " + abbreviate(stack.text("HeadCommit"))
+            case WAITING ->
+                throw new IOException("commit " + abbreviate(stack.headCommit())
                         + " waits, because it would leave data behind:\n" + error
                         + "\nTo deploy it without that data, run: skep stack sync --force " + name);
-            case "unreachable" ->
-                throw new IOException("failed to read repository " + stack.text("URL") + ": " + error
+            case UNREACHABLE ->
+                throw new IOException("failed to read repository " + stack.url() + ": " + error
                         + "; the cluster keeps trying, and skep stack follow changes the settings");
-            case "" -> throw new IOException("stack " + name + " no longer follows a repository");
-            default -> throw new IOException("stack " + name + " is " + stack.text("State") + ": " + error);
+            default -> throw new IOException("stack " + name + " is " + JsonEnums.name(stack.state()) + ": " + error);
         }
     }
 
-    private static List<JsonView> since(JsonView stack, long known) {
-        return stack.list("Deployments").reversed().stream()
-                .filter(deployment -> deployment.number("Number") > known)
+    private static List<Deployment> since(FollowedStackDetails stack, long known) {
+        return stack.deployments().reversed().stream()
+                .filter(deployment -> deployment.number() > known)
                 .toList();
     }
 }

@@ -1,6 +1,8 @@
 package io.skep.cli.stack;
 
-import io.skep.apitypes.cluster.ClusterRoutes;
+import io.skep.apitypes.PutResult;
+import io.skep.apitypes.follow.FollowRequest;
+import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.SecretInput;
@@ -8,7 +10,7 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.common.ReferenceGrammar;
 import io.skep.common.UpdatedImages;
 import io.skep.compose.deploy.DockerLogins;
-import io.skep.http.ApiRequest;
+import io.skep.http.ManagerFeatures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -134,19 +136,14 @@ final class StackFollowCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Map<String, Object> settings = settings();
+        FollowRequest settings = settings();
         FollowedStackClient stack = new FollowedStackClient(daemon.api(), name);
         // An older manager would ignore the field, and deploy the default files.
-        if (!composeFiles.isEmpty()
-                && stack.api().call(ClusterRoutes.FEATURES.at()).level() < COMPOSE_FILES_LEVEL) {
-            throw new IOException("--compose-file needs feature level " + COMPOSE_FILES_LEVEL
-                    + " on all managers; upgrade Skep there");
+        if (!composeFiles.isEmpty()) {
+            ManagerFeatures.require(stack.api(), COMPOSE_FILES_LEVEL, "--compose-file");
         }
         long known = stack.lastFinished();
-        if (stack.api()
-                .send(ApiRequest.of("PUT", stack.path()).withJson(settings))
-                .text("Change")
-                .equals("unchanged")) {
+        if (stack.api().call(FollowRoutes.FOLLOW.at(name).withBody(settings)).change() == PutResult.Change.UNCHANGED) {
             stack.sync(false);
         }
         terminal.out().println("Stack " + name + " follows " + url);
@@ -156,23 +153,23 @@ final class StackFollowCommand implements Callable<Integer> {
         return 0;
     }
 
-    private Map<String, Object> settings() throws IOException {
-        return Map.ofEntries(
-                Map.entry("URL", url),
-                Map.entry("Branch", branch),
-                Map.entry("Path", path),
-                Map.entry("ComposeFiles", composeFiles),
-                Map.entry("IntervalSeconds", seconds(interval)),
-                Map.entry("TimeoutSeconds", seconds(timeout)),
-                Map.entry("NoSafe", noSafe),
-                Map.entry("Username", username),
-                Map.entry("Token", read(token)),
-                Map.entry("AllowHTTPToken", allowHttpToken),
-                Map.entry("CACert", read(caCertificate)),
-                Map.entry("SSHKey", read(sshKey)),
-                Map.entry("SSHKnownHosts", read(knownHosts)),
-                Map.entry("EnvFile", envFile == null ? "" : SecretInput.read(envFile)),
-                Map.entry("RegistryLogins", logins()));
+    private FollowRequest settings() throws IOException {
+        return new FollowRequest(
+                url,
+                branch,
+                path,
+                composeFiles,
+                seconds(interval),
+                seconds(timeout),
+                noSafe,
+                allowHttpToken,
+                username,
+                read(token),
+                read(caCertificate),
+                read(sshKey),
+                read(knownHosts),
+                envFile == null ? "" : SecretInput.read(envFile),
+                logins());
     }
 
     /** Zero selects the default, so no given value is rounded to it. */

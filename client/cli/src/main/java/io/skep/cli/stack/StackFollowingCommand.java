@@ -1,7 +1,13 @@
 package io.skep.cli.stack;
 
 import static io.skep.cli.stack.FollowedStackClient.abbreviate;
+import static java.util.Objects.requireNonNullElse;
 
+import io.skep.apitypes.follow.FollowRoutes;
+import io.skep.apitypes.follow.FollowedStackDetails;
+import io.skep.apitypes.follow.FollowedStackDetails.Deployment;
+import io.skep.apitypes.json.JsonEncoder;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -12,12 +18,10 @@ import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,63 +66,66 @@ final class StackFollowingCommand implements Callable<Integer> {
             throw new IOException("name the stack before --log: skep stack following NAME --log");
         }
         ApiClient api = daemon.api();
-        JsonView response =
-                api.get(name == null ? FollowedStackClient.PATH : new FollowedStackClient(api, name).path());
-        JsonView shown = log == null ? response : deployment(response, log);
-        if (format.isJson()) {
-            terminal.out().println(JsonText.compact(Objects.requireNonNullElse(shown.value(), List.of())));
+        if (name != null && log != null) {
+            printLog(deployment(api.call(FollowRoutes.INSPECT.at(name)), log));
+        } else if (format.isJson()) {
+            JsonView response = api.json(name == null ? FollowRoutes.LIST.at() : FollowRoutes.INSPECT.at(name));
+            terminal.out().println(JsonText.compact(requireNonNullElse(response.value(), List.of())));
         } else if (name == null) {
-            printList(shown);
-        } else if (log != null) {
-            printLog(shown);
+            printList(api.call(FollowRoutes.LIST.at()));
         } else {
-            printSummary(shown, webhook(api, shown.text("WebhookPath")));
-            printHistory(shown);
+            FollowedStackDetails stack = api.call(FollowRoutes.INSPECT.at(name));
+            printSummary(stack, webhook(api, stack.webhookPath()));
+            printHistory(stack);
         }
         return 0;
     }
 
-    private static JsonView deployment(JsonView stack, String commit) throws IOException {
-        return stack.list("Deployments").stream()
-                .filter(each -> each.text("Commit").startsWith(commit.toLowerCase(Locale.ROOT)))
+    private static Deployment deployment(FollowedStackDetails stack, String commit) throws IOException {
+        return stack.deployments().stream()
+                .filter(each -> each.commit().startsWith(commit.toLowerCase(Locale.ROOT)))
                 .findFirst()
-                .orElseThrow(() -> new IOException("the history of stack " + stack.text("Name")
+                .orElseThrow(() -> new IOException("the history of stack " + stack.name()
                         + (commit.isEmpty() ? " is empty" : " has no commit " + commit)));
     }
 
-    private void printList(JsonView stacks) {
+    private void printList(List<FollowedStackDetails> stacks) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("NAME", "STATE", "COMMIT", "DRIFT", "REPOSITORY"));
-        for (JsonView stack : stacks.list()) {
+        for (FollowedStackDetails stack : stacks) {
             rows.add(List.of(
-                    stack.text("Name"),
-                    stack.text("State"),
-                    abbreviate(stack.text("AppliedCommit")),
-                    stack.strings("Drift").isEmpty() ? "no" : "yes",
-                    stack.text("URL")));
+                    stack.name(),
+                    JsonEnums.name(stack.state()),
+                    abbreviate(stack.appliedCommit()),
+                    stack.drift().isEmpty() ? "no" : "yes",
+                    stack.url()));
         }
         print(rows);
     }
 
-    private void printLog(JsonView deployment) {
-        terminal.out().println("Commit " + abbreviate(deployment.text("Commit")) + ": " + deployment.text("State"));
-        Stream.of("Log", "Error")
-                .flatMap(field -> deployment.text(field).lines())
+    private void printLog(Deployment deployment) {
+        if (format.isJson()) {
+            terminal.out().println(JsonText.compact(JsonEncoder.tree(deployment)));
+            return;
+        }
+        terminal.out().println("Commit " + abbreviate(deployment.commit()) + ": " + JsonEnums.name(deployment.state()));
+        Stream.of(requireNonNullElse(deployment.log(), ""), deployment.error())
+                .flatMap(String::lines)
                 .forEach(terminal.out()::println);
     }
 
-    private void printSummary(JsonView stack, String webhook) {
+    private void printSummary(FollowedStackDetails stack, String webhook) {
         List<List<String>> rows = new ArrayList<>();
-        addField(rows, "Repository", stack.text("URL"));
-        addField(rows, "Branch", stack.text("Branch"));
-        addField(rows, "Path", stack.text("Path"));
-        addField(rows, "Files", String.join(", ", stack.strings("ComposeFiles")));
-        addField(rows, "Runs as", stack.text("Owner"));
-        addField(rows, "Credentials", String.join(", ", stack.strings("Credentials")));
+        addField(rows, "Repository", stack.url());
+        addField(rows, "Branch", stack.branch());
+        addField(rows, "Path", stack.path());
+        addField(rows, "Files", String.join(", ", stack.composeFiles()));
+        addField(rows, "Runs as", stack.owner());
+        addField(rows, "Credentials", String.join(", ", stack.credentials()));
         addField(rows, "Webhook", webhook);
-        addField(rows, "State", stack.text("State") + "\n" + stack.text("Error"));
-        addField(rows, "Applied", stack.text("AppliedCommit"));
-        addField(rows, "Drift", String.join("\n", stack.strings("Drift")));
+        addField(rows, "State", JsonEnums.name(stack.state()) + "\n" + stack.error());
+        addField(rows, "Applied", stack.appliedCommit());
+        addField(rows, "Drift", String.join("\n", stack.drift()));
         print(rows);
     }
 
@@ -141,18 +148,17 @@ final class StackFollowingCommand implements Callable<Integer> {
                 .orElse("none; it needs the proxy, with at least one name");
     }
 
-    private void printHistory(JsonView stack) {
+    private void printHistory(FollowedStackDetails stack) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("COMMIT", "STATE", "STARTED", "SUBJECT"));
-        for (JsonView deployment : stack.list("Deployments")) {
-            Duration age = Duration.between(
-                    Instant.parse(deployment.text("StartedAt")),
-                    terminal.clock().instant());
+        for (Deployment deployment : stack.deployments()) {
+            Duration age =
+                    Duration.between(deployment.startedAt(), terminal.clock().instant());
             rows.add(List.of(
-                    abbreviate(deployment.text("Commit")),
-                    deployment.text("State"),
+                    abbreviate(deployment.commit()),
+                    JsonEnums.name(deployment.state()),
                     HumanDuration.format(age) + " ago",
-                    deployment.text("Subject")));
+                    deployment.subject()));
         }
         terminal.out().println();
         print(rows);

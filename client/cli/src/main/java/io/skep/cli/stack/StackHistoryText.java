@@ -114,6 +114,8 @@ record StackHistoryText(String stack, DeploymentHistory history) {
     private static String result(StackDeployment deployment) {
         if (!deployment.finished()) {
             return "in progress";
+        } else if (deployment.direct()) {
+            return "applied";
         }
         return switch (deployment.phase()) {
             case SUCCEEDED -> deployment.restartError().isEmpty() ? "succeeded" : "not healthy";
@@ -129,7 +131,7 @@ record StackHistoryText(String stack, DeploymentHistory history) {
                                 deployment.notes().stream(),
                                 // Only an end that the owner has not asked for or been told to expect.
                                 Stream.of(deployment.copyEnd())
-                                        .filter(end -> end.startsWith("gave way"))
+                                        .filter(_ -> deployment.wasCopyEvicted())
                                         .map(end -> "the copy from before it " + end)))
                 .filter(remark -> !remark.isEmpty())
                 .map(remark -> printable("Deployment " + deployment.number() + ": " + remark));

@@ -38,7 +38,7 @@ record StackOutput(CommandContext terminal) {
             err.println();
             err.println("Service " + cause.service() + " did not come up: "
                     + printable(UserErrorText.clean(cause.status())));
-            if (cause.why().has()) {
+            if (cause.why() != null) {
                 WhyCommand.print(cause.why(), err);
             }
             if (!cause.log().isEmpty()) {

@@ -1,9 +1,9 @@
 package io.skep.cli.stack;
 
+import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,7 +30,7 @@ final class StackRecipientCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         terminal.out()
-                .println(daemon.api().post("/skep/age-recipient", Map.of()).text("Recipient"));
+                .println(daemon.api().call(FollowRoutes.AGE_RECIPIENT.at()).recipient());
         return 0;
     }
 }

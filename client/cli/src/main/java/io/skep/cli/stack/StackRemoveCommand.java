@@ -1,5 +1,6 @@
 package io.skep.cli.stack;
 
+import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.DurationConverter;
@@ -136,7 +137,7 @@ final class StackRemoveCommand implements Callable<Integer> {
 
     private void reportRemoved(StackApi api, String name) throws IOException {
         output.print("Stack " + name + " is removed.");
-        if (api.find(new FollowedStackClient(api, name).path()).has("URL")) {
+        if (api.find(FollowRoutes.INSPECT.at(name)) != null) {
             output.print(
                     "The next commit that changes it deploys it again, unless you run: skep stack unfollow " + name);
         }

@@ -1,8 +1,8 @@
 package io.skep.cli.stack;
 
+import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -33,8 +33,7 @@ final class StackUnfollowCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        FollowedStackClient stack = new FollowedStackClient(daemon.api(), name);
-        stack.api().download(ApiRequest.of("DELETE", stack.path()));
+        daemon.api().call(FollowRoutes.UNFOLLOW.at(name));
         terminal.out().println("Stack " + name + " no longer follows a repository. Its services are unchanged.");
         return 0;
     }

@@ -65,6 +65,22 @@ final class StackHistoryTextTest {
         assertThat(text.hints(specs)).isEqualTo(text.hints(rollback));
     }
 
+    @Test
+    void onlyAnEvictedCopyGetsARemark() throws IOException {
+        String history = """
+                {'Deployments': [
+                  {'Number': 3, 'CopyEnd': 'made room', 'CopyEndCode': 'evicted'},
+                  {'Number': 2, 'CopyEnd': 'gave way to newer specs'},
+                  {'Number': 1, 'CopyEnd': 'has expired', 'CopyEndCode': 'expired'}]}
+                """;
+
+        assertThat(new StackHistoryText("shop", json(DeploymentHistory.class, history)).lines())
+                .filteredOn(line -> line.startsWith("Deployment "))
+                .containsExactly(
+                        "Deployment 3: the copy from before it made room",
+                        "Deployment 2: the copy from before it gave way to newer specs");
+    }
+
     private static <T> T json(Class<T> type, String text) throws IOException {
         return JsonDecoder.read(type, JsonView.read(text.replace('\'', '"').getBytes(UTF_8)));
     }

@@ -1,9 +1,10 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.status.Explanation;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that services of a stack did not come up. The message omits services that are only blocked by a dependency.
@@ -15,11 +16,17 @@ public final class DeployFailedException extends IOException {
      * A service that did not come up.
      *
      * @param blocked whether it only waits for another service that did not come up
-     * @param why the response of {@code GET /skep/why}; empty if it is not available
+     * @param why null if it is not available
      * @param task the ID of the task that failed last, or empty
      * @param log the last lines of that task
      */
-    public record Failure(String service, String status, boolean blocked, JsonView why, String task, List<String> log) {
+    public record Failure(
+            String service,
+            String status,
+            boolean blocked,
+            @Nullable Explanation why,
+            String task,
+            List<String> log) {
         public static String names(List<Failure> failures) {
             return failures.stream().map(Failure::service).collect(Collectors.joining(", "));
         }

@@ -4,7 +4,6 @@ import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.apitypes.stack.StackDeployment.Phase;
-import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.http.PollLoop;
 import java.io.IOException;
@@ -162,7 +161,7 @@ final class DeploymentWatch {
                 name,
                 ServiceWaiter.cause(update.error().replace("service " + name + " ", "")),
                 false,
-                unhealthy.isEmpty() ? JsonView.EMPTY : services.why(name),
+                unhealthy.isEmpty() ? null : services.why(name),
                 task,
                 log));
         return all;

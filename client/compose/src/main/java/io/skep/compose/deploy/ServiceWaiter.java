@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.skep.apitypes.stack.DeploymentProgress;
 import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
 import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.status.Explanation;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.http.ApiRequest;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Prints the status of a stack's services as a manager reports it, and collects the evidence of their failures. */
 public final class ServiceWaiter {
@@ -122,7 +125,7 @@ public final class ServiceWaiter {
                         name,
                         (timedOut ? "timed out: " : "") + cause(service.problem()),
                         blocked,
-                        explain ? why(name) : JsonView.EMPTY,
+                        explain ? why(name) : null,
                         task,
                         explain ? log(task) : List.of()));
             }
@@ -135,11 +138,12 @@ public final class ServiceWaiter {
         return problem.replaceFirst("^(failed|did not start): ", "");
     }
 
-    JsonView why(String service) {
+    @Nullable
+    Explanation why(String service) {
         try {
-            return api.get("/skep/why/" + ApiRequest.encode(service) + "?type=service");
+            return api.call(StatusRoutes.WHY.at(service).withQuery(new Explanation.Query("service")));
         } catch (IOException e) {
-            return JsonView.EMPTY;
+            return null;
         }
     }
 

@@ -81,7 +81,7 @@ final class TaskCounts implements ServiceWaiter.Source {
         }
         if (forgiven) {
             entries.replaceAll(entry -> new ServiceState(
-                    entry.name(), entry.status(), entry.problem(), false, entry.blocked(), entry.failedTask()));
+                    entry.name(), entry.status(), entry.problem(), null, false, entry.blocked(), entry.failedTask()));
         }
         return new DeploymentProgress("", "", entries);
     }
@@ -139,6 +139,7 @@ final class TaskCounts implements ServiceWaiter.Source {
                 name,
                 status,
                 healthy ? "" : failed.isEmpty() ? status : "failed: " + error,
+                null,
                 gaveUp || (up.size() < wanted && crashes >= FAILURES_MAX * (wanted - up.size())),
                 obstacle.startsWith("waiting for"),
                 last.text("ID"));

@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.common.ByteSizes;
 import io.skep.common.SpaceShortage;
 import io.skep.control.access.CallerPermissions;
@@ -84,7 +85,10 @@ final class CopySpace {
     void relieve(Transaction transaction) {
         List<StackUpdate> candidates = candidates(true);
         if (!candidates.isEmpty() && !isDeleting()) {
-            KeptCopies.discard(transaction, candidates.getFirst(), "gave way when the disk of " + node() + " was full");
+            KeptCopies.discard(
+                    transaction,
+                    candidates.getFirst(),
+                    CopyEndCode.EVICTED.stored("when the disk of " + node() + " was full"));
         }
     }
 
@@ -116,7 +120,8 @@ final class CopySpace {
         KeptCopies.discard(
                 transaction,
                 oldest,
-                "gave way to " + (own ? "deployment " + update.getNumber() : "another stack") + " on " + node());
+                CopyEndCode.EVICTED.stored(
+                        "to " + (own ? "deployment " + update.getNumber() : "another stack") + " on " + node()));
     }
 
     private void explain(StackUpdate.Builder update) {

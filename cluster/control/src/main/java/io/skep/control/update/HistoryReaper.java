@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.common.NodeCondition;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
@@ -129,9 +130,10 @@ final class HistoryReaper implements Loop {
             StackUpdate update = updates.get(i);
             if (!KeptCopies.isInUse(transaction.state(), update)) {
                 if (i >= limit) {
-                    KeptCopies.discard(transaction, update, "gave way to " + limit + " newer copies");
+                    KeptCopies.discard(
+                            transaction, update, CopyEndCode.EVICTED.stored("to " + limit + " newer copies"));
                 } else if (isDue(now, KeptCopies.expiry(update))) {
-                    KeptCopies.discard(transaction, update, "has expired");
+                    KeptCopies.discard(transaction, update, CopyEndCode.EXPIRED.stored(""));
                 }
             }
         }
@@ -176,7 +178,9 @@ final class HistoryReaper implements Loop {
                 newest(history, each -> !withSpecs.contains(each.getNumber()) && !KeptCopies.isInUse(state, each))) {
             if (KeptCopies.exists(update)) {
                 KeptCopies.discard(
-                        transaction, update.toBuilder().clearPrevious().build(), "gave way to newer specs");
+                        transaction,
+                        update.toBuilder().clearPrevious().build(),
+                        CopyEndCode.EVICTED.stored("to newer specs"));
             } else if (!listed.contains(update.getNumber()) && !awaitsDeletion(state, update)) {
                 transaction.remove(Kind.STACK_UPDATE, update.getId());
             } else if (update.getPreviousCount() > 0) {

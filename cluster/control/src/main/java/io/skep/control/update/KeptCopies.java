@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
@@ -149,14 +150,14 @@ public final class KeptCopies {
             throw new CommandException(
                     Code.ALREADY_EXISTS, "copy " + name(update) + " is being restored; wait for the rollback");
         }
-        discard(transaction, update, "was deleted on request");
+        discard(transaction, update, CopyEndCode.DELETED.stored("on request"));
         return update.getId();
     }
 
     /**
      * Tells the nodes to delete the copy or the failed data of a finished deployment.
      *
-     * @param end completes "the copy"
+     * @param end from {@link CopyEndCode#stored}
      */
     static void discard(Transaction transaction, StackUpdate update, String end) {
         StackUpdate.Builder next = update.toBuilder();
@@ -183,7 +184,8 @@ public final class KeptCopies {
 
     /** Marks a copy as used before a rollback restores it, so that no leader offers it twice. */
     static void take(Transaction transaction, StackUpdate undone, StackUpdate rollback) {
-        StackUpdate.Builder next = undone.toBuilder().setCopyEnd("was used by deployment " + rollback.getNumber());
+        StackUpdate.Builder next =
+                undone.toBuilder().setCopyEnd(CopyEndCode.RESTORED.stored("by deployment " + rollback.getNumber()));
         next.getNodesBuilderList().forEach(work -> work.setCopy(Copy.RESTORED));
         transaction.put(Kind.STACK_UPDATE, next.build());
     }

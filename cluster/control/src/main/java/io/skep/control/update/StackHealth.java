@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.apitypes.stack.DeploymentProgress.ProblemCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyStartup;
@@ -55,7 +56,7 @@ final class StackHealth {
      * @param fatal whether waiting is pointless
      * @param taskId the task whose log may show the cause, or empty
      */
-    record Problem(boolean fatal, String service, String text, String taskId) {}
+    record Problem(ProblemCode code, boolean fatal, String service, String text, String taskId) {}
 
     private final ClusterState state;
     private final StackUpdate update;
@@ -149,6 +150,7 @@ final class StackHealth {
                         || !othersReadyAt(service, all).equals(Instant.MAX));
         if (withoutPorts.isPresent() && !failed) {
             return new Problem(
+                    ProblemCode.NOT_LISTENING,
                     false,
                     name,
                     verdict.ports().describe(withoutPorts.get()) + "; if that is intended, list its ports in the label "
@@ -158,15 +160,17 @@ final class StackHealth {
         boolean stuck = !failed && waiting.isPresent() && isStuck(verdict, waiting.get(), all);
         if (failure.isPresent() && !stuck) {
             return new Problem(
+                    ProblemCode.TASK_FAILED,
                     fatal,
                     name,
                     "failed: " + cause(service, failure.get()) + updateOutcome(verdict),
                     failure.get().getId());
         } else if (waiting.isPresent()) {
-            return new Problem(fatal || stuck, name, "did not start: " + error(waiting.get()), "");
+            return new Problem(
+                    ProblemCode.NOT_STARTED, fatal || stuck, name, "did not start: " + error(waiting.get()), "");
         }
         String text = TaskStates.isJob(service) ? "did not complete" : "did not become healthy";
-        return new Problem(fatal, name, text + updateOutcome(verdict), "");
+        return new Problem(ProblemCode.NOT_READY, fatal, name, text + updateOutcome(verdict), "");
     }
 
     private boolean keepsFailing(ServiceVerdict verdict, Task last, List<ServiceVerdict> all) {

@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.apitypes.stack.DeploymentProgress.ProblemCode;
 import io.skep.control.job.RunProgress;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
@@ -37,7 +38,13 @@ public final class StackProgress {
      * @param failedTaskId empty if no task has failed
      */
     public record Entry(
-            String name, String status, String problem, boolean failed, boolean blocked, String failedTaskId) {}
+            String name,
+            String status,
+            String problem,
+            @Nullable ProblemCode problemCode,
+            boolean failed,
+            boolean blocked,
+            String failedTaskId) {}
 
     private StackProgress() {}
 
@@ -75,6 +82,7 @@ public final class StackProgress {
                             name,
                             status(state, service, tasks, problem, health.awaitedPorts(service)),
                             problem == null ? "" : problem.text(),
+                            problem == null ? null : problem.code(),
                             name.equals(failed),
                             tasks.stream()
                                     .anyMatch(task ->

@@ -55,6 +55,7 @@ public final class StackProgressEndpoints {
                                 entry.name(),
                                 entry.status(),
                                 entry.problem(),
+                                entry.problemCode(),
                                 entry.failed(),
                                 entry.blocked(),
                                 entry.failedTaskId()))

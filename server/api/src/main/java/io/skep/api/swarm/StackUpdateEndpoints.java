@@ -14,6 +14,7 @@ import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.StackCopies;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.apitypes.None;
+import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.apitypes.stack.DeploymentHistory;
 import io.skep.apitypes.stack.DeploymentRequest;
 import io.skep.apitypes.stack.DeploymentRoutes;
@@ -69,14 +70,16 @@ public final class StackUpdateEndpoints {
         router.add(DeploymentRoutes.START, call -> start(call.raw(), call.body()));
         router.add(
                 DeploymentRoutes.HISTORY,
-                call -> history(call.path("name"), call.raw().strictFlag("quick")));
+                call -> history(call.path("name"), call.strictQuery().quick()));
         // A path of its own, because earlier releases would ignore its fields and restore the data.
         router.add(DeploymentRoutes.ROLL_BACK, InputMode.WHOLE, this::rollBack);
         router.add(
                 DeploymentRoutes.ROLL_BACK_DATA,
                 InputMode.WHOLE,
                 call -> submit(call, RollBack.newBuilder(), call.body().timeoutSeconds()));
-        router.add(DeploymentRoutes.CANCEL, call -> cancel(call.raw()));
+        router.add(
+                DeploymentRoutes.CANCEL,
+                call -> cancel(call.raw(), call.strictQuery().abandon()));
     }
 
     private List<StackDeployment> list(String stack) {
@@ -89,6 +92,7 @@ public final class StackUpdateEndpoints {
                         .toList()
                 : StackUpdates.history(state, stack);
         return updates.reversed().stream()
+                .filter(update -> !StackUpdates.isDirect(update))
                 .map(update -> describe(state, update, null, null))
                 .toList();
     }
@@ -209,8 +213,7 @@ public final class StackUpdateEndpoints {
         return id.isEmpty() ? Reply.json(JsonOut.of(None.NONE)) : call.reply(read(id, Integer.MAX_VALUE));
     }
 
-    private StackDeployment cancel(Call call) {
-        boolean abandon = call.strictFlag("abandon");
+    private StackDeployment cancel(Call call, boolean abandon) {
         String id = clusterProvider
                 .execute(command -> change(call, command).getCancelBuilder().setForce(abandon))
                 .getId();
@@ -275,6 +278,7 @@ public final class StackUpdateEndpoints {
                 update.hasFinishedAt() ? JsonOut.timeText(update.getFinishedAt()) : "",
                 update.getServicesList(),
                 update.getRequest().getPlain(),
+                StackUpdates.isDirect(update),
                 update.getFirst(),
                 update.getAppliedList(),
                 List.copyOf(pending),
@@ -285,6 +289,7 @@ public final class StackUpdateEndpoints {
                 UpdateText.keptVolumes(update),
                 KeptCopies.exists(update),
                 update.getCopyEnd(),
+                CopyEndCode.ofStored(update.getCopyEnd()),
                 update.getUnrestoredVolumesList(),
                 update.getChangesList(),
                 update.hasReturnsTo() ? update.getReturnsTo() : null,

@@ -147,7 +147,7 @@ class ImageUpdateStepTest {
         registry.created = "2029-12-01T10:00:00.123456789+01:00";
         deploy("web", registry.publish("app", "1.2.2", "amd64", "arm64"), "minor");
         assertThat(advance("0")).isEmpty();
-        assertThat(outlook()).isEqualTo(new UpdateOutlook(State.CURRENT, "", "", null));
+        assertThat(outlook()).isEqualTo(new UpdateOutlook(State.CURRENT, "", "", null, null));
         assertThat(findings()).isEmpty();
 
         registry.requests.clear();
@@ -203,7 +203,7 @@ class ImageUpdateStepTest {
         deploy("db", publish("16.4"), policy);
         publish("17.0");
         assertThat(advance("0")).isEmpty();
-        assertThat(outlook()).isEqualTo(new UpdateOutlook(State.CURRENT, "", "17.0 is outside the policy", null));
+        assertThat(outlook()).isEqualTo(new UpdateOutlook(State.CURRENT, "", "17.0 is outside the policy", null, null));
         assertThat(findings()).singleElement().asString().contains("NOTICE", "app:17.0 is available");
         String key = findings().getFirst().key();
 

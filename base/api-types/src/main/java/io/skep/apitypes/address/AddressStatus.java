@@ -1,7 +1,9 @@
 package io.skep.apitypes.address;
 
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.json.JsonName;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The floating address, and each manager's part in its election.
@@ -9,9 +11,15 @@ import java.util.List;
  * @param address empty if none is set
  * @param holder the name of the manager that holds it; empty if none is known
  * @param problem empty, unless no manager can hold it or another device uses it
+ * @param problemCode the same for programs
  * @param managers sorted by name; empty if no address is set
  */
-public record AddressStatus(String address, String holder, String problem, List<Manager> managers) {
+public record AddressStatus(
+        String address,
+        String holder,
+        String problem,
+        @Nullable FindingCode problemCode,
+        List<Manager> managers) {
     /**
      * A candidate for the address.
      *

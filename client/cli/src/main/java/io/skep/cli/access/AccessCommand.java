@@ -1,5 +1,14 @@
 package io.skep.cli.access;
 
+import io.skep.apitypes.access.AccessChange;
+import io.skep.apitypes.access.AccessCheckRequest;
+import io.skep.apitypes.access.AccessDecision;
+import io.skep.apitypes.access.AccessRoutes;
+import io.skep.apitypes.access.AccessSettings;
+import io.skep.apitypes.access.AuditEntries;
+import io.skep.apitypes.access.CertificateRevocation;
+import io.skep.apitypes.access.RoleGrant;
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.CertificateDirectory;
 import io.skep.cli.command.CommandContext;
@@ -8,15 +17,13 @@ import io.skep.cli.command.JsonOnlyOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
+import io.skep.dashboard.UserErrorText;
 import io.skep.provision.apply.ClusterCertificates;
 import io.skep.provision.apply.OwnerAccess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +48,7 @@ import picocli.CommandLine.Spec;
         footer = "skep access ls",
         mixinStandardHelpOptions = true)
 public final class AccessCommand implements Runnable {
-    private static final String PATH = "/skep/access";
+
     private static final String ROW = "%-20s %-9s %-40s %s";
 
     @Spec
@@ -88,7 +95,7 @@ public final class AccessCommand implements Runnable {
                         .println("Granted the admin role to " + ClusterCertificates.OWNER
                                 + ", the user of the cluster's docker contexts.");
             }
-            var _ = daemon.api().post(PATH, Map.of("Enabled", true));
+            daemon.api().call(AccessRoutes.CHANGE.at().withBody(AccessChange.enabling(true)));
             daemon.awaitApplied("access");
             terminal.out()
                     .println("Access control is enabled. Users without a rule have no access; see \"skep access ls\".");
@@ -113,7 +120,7 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            var _ = daemon.api().post(PATH, Map.of("Enabled", false));
+            daemon.api().call(AccessRoutes.CHANGE.at().withBody(AccessChange.enabling(false)));
             daemon.awaitApplied("access");
             terminal.out()
                     .println("Access control is disabled. Every certificate that is not revoked has the admin role.");
@@ -178,21 +185,15 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            Map<String, Object> rule = new LinkedHashMap<>();
-            rule.put("Subject", subject);
-            rule.put("Role", role);
-            rule.put("Stacks", stacks);
-            rule.put("Labels", labels);
-            rule.put("Nodes", nodes);
-            rule.put("Allowed", allowed);
-            var _ = daemon.api().post(PATH, Map.of("Grant", rule));
+            RoleGrant rule = new RoleGrant(subject, role, stacks, labels, nodes, allowed);
+            daemon.api().call(AccessRoutes.CHANGE.at().withBody(AccessChange.granting(rule)));
             daemon.awaitApplied("access");
             terminal.out().println("Granted" + (isEnabled() ? "." : ". It takes effect after: skep access enable"));
             return CommandLine.ExitCode.OK;
         }
 
         private boolean isEnabled() throws IOException {
-            return daemon.api().get(PATH).flag("Enabled");
+            return daemon.api().call(AccessRoutes.LIST.at()).enabled();
         }
     }
 
@@ -232,8 +233,8 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            Map<String, Object> rule = Map.of("Subject", "socket:" + name, "Role", role, "Stacks", stacks);
-            var _ = daemon.api().post(PATH, Map.of("Grant", rule));
+            RoleGrant rule = RoleGrant.forStacks("socket:" + name, role, stacks);
+            daemon.api().call(AccessRoutes.CHANGE.at().withBody(AccessChange.granting(rule)));
             daemon.awaitApplied("access");
             String root = JsonFields.text(daemon.api().get("/info"), "DockerRootDir");
             terminal.out()
@@ -282,14 +283,13 @@ public final class AccessCommand implements Runnable {
             }
             if (certificate != null) {
                 var identity = CertificateDirectory.identity(certificate);
-                var _ = daemon.api()
-                        .post(
-                                PATH,
-                                Map.of(
-                                        "RevokeCertificate",
-                                        Map.of("Fingerprint", identity.fingerprint(), "Name", identity.name())));
+                daemon.api()
+                        .call(AccessRoutes.CHANGE
+                                .at()
+                                .withBody(AccessChange.revoking(
+                                        new CertificateRevocation(identity.fingerprint(), identity.name()))));
             } else if (subject != null) {
-                var _ = daemon.api().post(PATH, Map.of("Revoke", subject));
+                daemon.api().call(AccessRoutes.CHANGE.at().withBody(AccessChange.revoking(subject)));
             }
             daemon.awaitApplied("access");
             terminal.out().println("Revoked.");
@@ -317,44 +317,46 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            JsonView access = daemon.api().get(PATH);
+            JsonView json = daemon.api().json(AccessRoutes.LIST.at());
+            AccessSettings access = AccessRoutes.LIST.response().read(json);
             if (format.isJson()) {
-                terminal.printJson(access);
+                terminal.printJson(json);
                 return CommandLine.ExitCode.OK;
             }
 
             terminal.out()
                     .println(
-                            access.flag("Enabled")
+                            access.enabled()
                                     ? "Access control is enabled."
                                     : "Access control is disabled: every certificate has the admin role.");
             terminal.out().println(ROW.formatted("SUBJECT", "ROLE", "SCOPE", "PERMISSIONS"));
-            for (JsonView rule : access.list("Rules")) {
+            for (RoleGrant rule : access.rules()) {
                 terminal.out().println(row(rule));
             }
-            for (JsonView revoked : access.list("Revoked")) {
+            for (CertificateRevocation revoked : access.revoked()) {
                 terminal.out()
-                        .println("revoked certificate of " + JsonFields.text(revoked, "Name") + ": "
-                                + JsonFields.text(revoked, "Fingerprint"));
+                        .println("revoked certificate of " + JsonFields.printable(revoked.name()) + ": "
+                                + JsonFields.printable(revoked.fingerprint()));
             }
             return CommandLine.ExitCode.OK;
         }
     }
 
-    private static String row(JsonView rule) {
+    private static String row(RoleGrant rule) {
         String where = String.join(
                 ", ",
                 Stream.of(
-                                JsonFields.texts(rule, "Stacks").stream().map(each -> "stack " + each),
-                                JsonFields.texts(rule, "Labels").stream().map(each -> "label " + each),
-                                JsonFields.texts(rule, "Nodes").stream().map(each -> "node " + each))
+                                rule.stacks().stream().map(each -> "stack " + each),
+                                rule.labels().stream().map(each -> "label " + each),
+                                rule.nodes().stream().map(each -> "node " + each))
                         .flatMap(parts -> parts)
+                        .map(JsonFields::printable)
                         .toList());
         return ROW.formatted(
-                        JsonFields.text(rule, "Subject"),
-                        JsonFields.text(rule, "Role"),
+                        JsonFields.printable(rule.subject()),
+                        JsonFields.printable(rule.role()),
                         where.isEmpty() ? "cluster" : where,
-                        String.join(", ", JsonFields.texts(rule, "Allowed")))
+                        JsonFields.printable(String.join(", ", rule.allowed())))
                 .stripTrailing();
     }
 
@@ -393,9 +395,10 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            JsonView log = daemon.api().get(PATH + "/log?tail=" + tail + "&user=" + ApiRequest.encode(user));
-            for (JsonView entry : log.list("Entries")) {
-                terminal.printJson(entry);
+            AuditEntries log = daemon.api()
+                    .call(AccessRoutes.LOG.at().withQuery(new AuditEntries.Query(Integer.toString(tail), user)));
+            for (AuditEntries.Entry entry : log.entries()) {
+                terminal.printJson(JsonEncoder.object(entry));
             }
             return CommandLine.ExitCode.OK;
         }
@@ -432,18 +435,19 @@ public final class AccessCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            JsonView answer =
-                    daemon.api().post(PATH + "/check", Map.of("Name", name, "Groups", groups, "Words", words));
+            JsonView json =
+                    daemon.api().json(AccessRoutes.CHECK.at().withBody(new AccessCheckRequest(name, groups, words)));
+            AccessDecision answer = AccessRoutes.CHECK.response().read(json);
             if (format.isJson()) {
-                terminal.printJson(answer);
-                return answer.flag("Allowed") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+                terminal.printJson(json);
+                return answer.allowed() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
             }
 
-            if (!answer.flag("Allowed")) {
-                terminal.out().println("no: " + JsonFields.message(answer, "Reason"));
+            if (!answer.allowed()) {
+                terminal.out().println("no: " + JsonFields.printable(UserErrorText.clean(answer.reason())));
                 return CommandLine.ExitCode.SOFTWARE;
             }
-            terminal.out().println(answer.has("Rule") ? "yes, by rule: " + row(answer.at("Rule")) : "yes");
+            terminal.out().println(answer.rule() != null ? "yes, by rule: " + row(answer.rule()) : "yes");
             return CommandLine.ExitCode.OK;
         }
     }

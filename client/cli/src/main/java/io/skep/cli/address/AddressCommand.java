@@ -14,7 +14,6 @@ import picocli.CommandLine.Spec;
         footer = "skep address set 192.168.1.250",
         mixinStandardHelpOptions = true)
 public final class AddressCommand implements Runnable {
-    static final String PATH = "/skep/address";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();

@@ -1,13 +1,14 @@
 package io.skep.cli.address;
 
+import io.skep.apitypes.address.AddressRequest;
+import io.skep.apitypes.address.AddressRoutes;
+import io.skep.apitypes.address.AddressStatus;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -42,9 +43,9 @@ final class AddressSetCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         ApiClient api = daemon.api();
-        String before = api.get(AddressCommand.PATH).text("Address");
+        String before = api.call(AddressRoutes.STATUS.at()).address();
         if (before.isEmpty() || before.equals(address)) {
-            api.post(AddressCommand.PATH, Map.of("Address", address));
+            api.call(AddressRoutes.SET.at().withBody(new AddressRequest(address)));
             printHolder(api);
         } else {
             change(api, before);
@@ -54,7 +55,7 @@ final class AddressSetCommand implements Callable<Integer> {
 
     private void change(ApiClient api, String before) throws IOException, InterruptedException {
         boolean canWait = daemon.avoid(before);
-        api.post(AddressCommand.PATH, Map.of("Address", address));
+        api.call(AddressRoutes.SET.at().withBody(new AddressRequest(address)));
         terminal.out().println("Floating address changed from " + before + " to " + address + ".");
         if (!canWait) {
             AddressCommand.warnCannotWait(terminal, before);
@@ -76,13 +77,13 @@ final class AddressSetCommand implements Callable<Integer> {
     private static String awaitHolder(ApiClient api) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
         return PollLoop.every(POLL_INTERVAL).until(_ -> {
-            JsonView status = api.get(AddressCommand.PATH);
-            String problem = status.text("Problem");
+            AddressStatus status = api.call(AddressRoutes.STATUS.at());
+            String problem = status.problem();
             if (!problem.isEmpty() || System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
                 throw new IOException("the address is set, but "
                         + (problem.isEmpty() ? "no manager holds it yet" : problem) + "; see \"skep address status\"");
             }
-            return Optional.of(status.text("Holder")).filter(holder -> !holder.isEmpty());
+            return Optional.of(status.holder()).filter(holder -> !holder.isEmpty());
         });
     }
 }

@@ -1,5 +1,8 @@
 package io.skep.cli.address;
 
+import io.skep.apitypes.address.AddressRoutes;
+import io.skep.apitypes.address.AddressStatus;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -35,27 +38,28 @@ final class AddressStatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView status = daemon.api().get(AddressCommand.PATH);
+        JsonView json = daemon.api().json(AddressRoutes.STATUS.at());
+        AddressStatus status = AddressRoutes.STATUS.response().read(json);
         if (format.isJson()) {
-            terminal.printJson(status);
-        } else if (status.text("Address").isEmpty()) {
+            terminal.printJson(json);
+        } else if (status.address().isEmpty()) {
             terminal.out().println("No floating address is set. Set one with \"skep address set ADDRESS\".");
         } else {
             print(status);
         }
-        return status.text("Problem").isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+        return status.problem().isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
-    private void print(JsonView status) {
-        terminal.out().println("Address: " + status.text("Address"));
-        if (!status.text("Problem").isEmpty()) {
-            terminal.out().println("Problem: " + status.text("Problem"));
+    private void print(AddressStatus status) {
+        terminal.out().println("Address: " + status.address());
+        if (!status.problem().isEmpty()) {
+            terminal.out().println("Problem: " + status.problem());
         }
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("MANAGER", "STATE", "INTERFACE", "REASON"));
-        for (JsonView manager : status.list("Managers")) {
+        for (AddressStatus.Manager manager : status.managers()) {
             rows.add(List.of(
-                    manager.text("Name"), manager.text("State"), manager.text("Interface"), manager.text("Reason")));
+                    manager.name(), JsonEnums.name(manager.state()), manager.interfaceName(), manager.reason()));
         }
         terminal.out().println();
         TextTable.lines(rows).forEach(terminal.out()::println);

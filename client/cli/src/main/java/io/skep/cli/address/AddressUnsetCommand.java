@@ -1,5 +1,6 @@
 package io.skep.cli.address;
 
+import io.skep.apitypes.address.AddressRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
@@ -27,9 +28,9 @@ final class AddressUnsetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        String before = daemon.api().get(AddressCommand.PATH).text("Address");
+        String before = daemon.api().call(AddressRoutes.STATUS.at()).address();
         boolean canWait = daemon.avoid(before);
-        daemon.api().delete(AddressCommand.PATH);
+        daemon.api().call(AddressRoutes.UNSET.at());
         if (canWait) {
             daemon.awaitApplied("address");
         } else {

@@ -23,8 +23,6 @@ import picocli.CommandLine.Option;
         footer = "skep dashboard --port 8080",
         mixinStandardHelpOptions = true)
 public final class DashboardCommand implements Callable<Integer> {
-    static final String PATH = "/skep/dashboard";
-    static final String LOGINS = PATH + "/logins";
 
     private static final int PORT_MAX = 65535;
 

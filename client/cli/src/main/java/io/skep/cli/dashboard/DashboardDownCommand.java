@@ -1,5 +1,6 @@
 package io.skep.cli.dashboard;
 
+import io.skep.apitypes.dashboard.DashboardRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
@@ -26,7 +27,7 @@ final class DashboardDownCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        daemon.api().delete(DashboardCommand.PATH);
+        daemon.api().call(DashboardRoutes.DISABLE.at());
         daemon.awaitApplied("proxy");
         terminal.out().println("The managers no longer serve the dashboard.");
         return CommandLine.ExitCode.OK;

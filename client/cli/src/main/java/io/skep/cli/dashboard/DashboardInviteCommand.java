@@ -1,5 +1,8 @@
 package io.skep.cli.dashboard;
 
+import io.skep.apitypes.dashboard.DashboardRoutes;
+import io.skep.apitypes.dashboard.InvitationLink;
+import io.skep.apitypes.dashboard.InvitationRequest;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
@@ -11,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine;
@@ -73,33 +75,28 @@ final class DashboardInviteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<String, Object> request = Map.of(
-                "User",
+        InvitationRequest request = new InvitationRequest(
                 user,
-                "Role",
                 role,
-                "Stacks",
                 stacks,
-                "Allowed",
                 allowed,
-                "InvitationLifetime",
                 TimeUnit.NANOSECONDS.convert(lifetime),
-                "SessionLifetime",
                 TimeUnit.NANOSECONDS.convert(sessionLifetime));
-        JsonView invitation = daemon.api().post(DashboardCommand.LOGINS, request);
+        JsonView json = daemon.api().json(DashboardRoutes.INVITE.at().withBody(request));
+        InvitationLink invitation = DashboardRoutes.INVITE.response().read(json);
         if (format.isJson()) {
-            terminal.printJson(invitation);
+            terminal.printJson(json);
         } else {
-            terminal.out().println(invitation.text("URL"));
-            String root = invitation.text("RootURL");
+            terminal.out().println(invitation.url());
+            String root = invitation.rootUrl();
             if (!root.isEmpty()) {
                 // A link of its own, because the token must not reach a page that is served over plain HTTP.
                 terminal.out().println("\n1. On a new device, first install the cluster's root certificate: " + root);
                 TerminalQrCode.lines(root).forEach(terminal.out()::println);
-                terminal.out().println("SHA-256 fingerprint: " + invitation.text("RootFingerprint"));
+                terminal.out().println("SHA-256 fingerprint: " + invitation.rootFingerprint());
                 terminal.out().println("\n2. Open the invitation:");
             }
-            TerminalQrCode.lines(invitation.text("URL")).forEach(terminal.out()::println);
+            TerminalQrCode.lines(invitation.url()).forEach(terminal.out()::println);
             terminal.out()
                     .println("This link logs in " + user + " as " + role + ". It works once, and expires in "
                             + HumanDuration.format(lifetime).toLowerCase(Locale.ROOT) + ".");

@@ -1,5 +1,7 @@
 package io.skep.cli.dashboard;
 
+import io.skep.apitypes.dashboard.DashboardRoutes;
+import io.skep.apitypes.dashboard.DashboardStatus;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -38,43 +40,44 @@ final class DashboardListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView status = daemon.api().get(DashboardCommand.PATH);
+        JsonView json = daemon.api().json(DashboardRoutes.STATUS.at());
+        DashboardStatus status = DashboardRoutes.STATUS.response().read(json);
         if (format.isJson()) {
-            terminal.printJson(status);
+            terminal.printJson(json);
         } else {
             List<List<String>> rows = new ArrayList<>();
             rows.add(List.of("ID", "USER", "ROLE", "STACKS", "ALLOWED", "LAST LOGIN", "STATE"));
-            status.list("Logins").forEach(login -> rows.add(row(login)));
+            status.logins().forEach(login -> rows.add(row(login)));
             TextTable.lines(rows).forEach(terminal.out()::println);
         }
         return CommandLine.ExitCode.OK;
     }
 
-    private List<String> row(JsonView login) {
-        List<String> stacks = login.strings("Stacks");
+    private List<String> row(DashboardStatus.Login login) {
+        List<String> stacks = login.stacks();
         return List.of(
-                login.text("ID"),
-                login.text("User"),
-                login.text("Role"),
+                login.id(),
+                login.user(),
+                login.role(),
                 stacks.isEmpty() ? "all" : String.join(",", stacks),
-                String.join(",", login.strings("Allowed")),
-                login.has("LastLoginAt") ? distance(login.text("LastLoginAt")) + " ago" : "never",
+                String.join(",", login.allowed()),
+                login.lastLoginAt() != null ? distance(login.lastLoginAt()) + " ago" : "never",
                 state(login));
     }
 
-    private String state(JsonView login) {
-        if (login.has("InvitationExpiresAt")) {
-            return "invited, expires in " + distance(login.text("InvitationExpiresAt"));
+    private String state(DashboardStatus.Login login) {
+        if (login.invitationExpiresAt() != null) {
+            return "invited, expires in " + distance(login.invitationExpiresAt());
         }
-        List<JsonView> sessions = login.list("Sessions");
+        List<DashboardStatus.Session> sessions = login.sessions();
         return sessions.isEmpty()
                 ? "logged out"
-                : "logged in, expires in " + distance(sessions.getLast().text("ExpiresAt"));
+                : "logged in, expires in " + distance(sessions.getLast().expiresAt());
     }
 
-    private String distance(String time) {
-        return HumanDuration.format(Duration.between(terminal.clock().instant(), Instant.parse(time))
-                        .abs())
+    private String distance(Instant time) {
+        return HumanDuration.format(
+                        Duration.between(terminal.clock().instant(), time).abs())
                 .toLowerCase(Locale.ROOT);
     }
 }

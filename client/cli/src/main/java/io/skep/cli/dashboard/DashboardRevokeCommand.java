@@ -1,8 +1,8 @@
 package io.skep.cli.dashboard;
 
+import io.skep.apitypes.dashboard.DashboardRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -31,7 +31,7 @@ final class DashboardRevokeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        daemon.api().delete(DashboardCommand.LOGINS + "/" + ApiRequest.encode(name));
+        daemon.api().call(DashboardRoutes.REVOKE.at(name));
         daemon.awaitApplied("access");
         terminal.out().println("Revoked " + name + ".");
         return CommandLine.ExitCode.OK;

@@ -1,10 +1,11 @@
 package io.skep.cli.dashboard;
 
+import io.skep.apitypes.dashboard.DashboardRoutes;
+import io.skep.apitypes.dashboard.DashboardSettings;
+import io.skep.apitypes.dashboard.DashboardStatus;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -36,10 +37,11 @@ final class DashboardUpCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView status = daemon.api().post(DashboardCommand.PATH, Map.of("Name", name, "Public", isPublic));
+        DashboardStatus status =
+                daemon.api().call(DashboardRoutes.ENABLE.at().withBody(new DashboardSettings(name, isPublic)));
         daemon.awaitApplied("proxy");
         terminal.out()
-                .println("The dashboard's address is " + status.text("URL") + ", for "
+                .println("The dashboard's address is " + status.url() + ", for "
                         + (isPublic ? "all clients." : "LAN clients only."));
         terminal.out().println("Invite a user with \"skep dashboard invite USER\".");
         return CommandLine.ExitCode.OK;

@@ -14,7 +14,6 @@ import picocli.CommandLine.Spec;
         footer = "skep proxy acme status",
         mixinStandardHelpOptions = true)
 final class AcmeCommand implements Runnable {
-    static final String PATH = "/skep/proxy/acme";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();

@@ -1,14 +1,14 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.AcmeOptions;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -79,17 +79,17 @@ final class AcmeSetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<String, Object> settings = new LinkedHashMap<>();
-        settings.put("Email", email);
-        settings.put("Directory", directory);
-        settings.put("DNSProvider", dnsProvider);
-        settings.put("DNSSecret", dnsSecret);
-        settings.put("DNSServer", dnsServer);
-        settings.put("DNSCommand", dnsCommand);
-        settings.put("DNSResolver", dnsResolver);
-        settings.put("Wildcards", wildcards);
-        settings.put("CACertificate", caCertificate == null ? "" : Files.readString(caCertificate));
-        daemon.api().post(AcmeCommand.PATH, settings);
+        AcmeOptions settings = new AcmeOptions(
+                email,
+                directory,
+                caCertificate == null ? "" : Files.readString(caCertificate),
+                dnsProvider,
+                dnsSecret,
+                dnsServer,
+                dnsCommand,
+                dnsResolver,
+                wildcards);
+        daemon.api().call(HttpsProxyRoutes.SET_ACME.at().withBody(settings));
         daemon.awaitApplied("proxy");
         terminal.out().println("ACME is on. Follow the orders with \"skep proxy status\".");
         return CommandLine.ExitCode.OK;

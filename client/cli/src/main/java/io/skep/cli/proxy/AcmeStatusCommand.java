@@ -1,5 +1,7 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.AcmeStatus;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -34,10 +36,11 @@ final class AcmeStatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView settings = daemon.api().get(AcmeCommand.PATH);
+        JsonView json = daemon.api().json(HttpsProxyRoutes.ACME.at());
+        AcmeStatus settings = HttpsProxyRoutes.ACME.response().read(json);
         if (format.isJson()) {
-            terminal.printJson(settings);
-        } else if (settings.flag("Enabled")) {
+            terminal.printJson(json);
+        } else if (settings.enabled()) {
             TextTable.lines(rows(settings)).forEach(terminal.out()::println);
         } else {
             terminal.out().println("ACME is off. Enable it with \"skep proxy acme set\".");
@@ -45,17 +48,17 @@ final class AcmeStatusCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private static List<List<String>> rows(JsonView settings) {
-        String directory = settings.text("Directory");
+    private static List<List<String>> rows(AcmeStatus settings) {
+        String directory = settings.directory();
         return Stream.of(
                         List.of("Directory:", directory.isEmpty() ? "Let's Encrypt" : directory),
-                        List.of("Email:", settings.text("Email")),
-                        List.of("DNS provider:", settings.text("DNSProvider")),
-                        List.of("DNS secret:", settings.text("DNSSecret")),
-                        List.of("DNS server:", settings.text("DNSServer")),
-                        List.of("DNS command:", settings.text("DNSCommand")),
-                        List.of("DNS resolver:", settings.text("DNSResolver")),
-                        List.of("Wildcards:", String.join(", ", settings.strings("Wildcards"))))
+                        List.of("Email:", settings.email()),
+                        List.of("DNS provider:", settings.dnsProvider()),
+                        List.of("DNS secret:", settings.dnsSecret()),
+                        List.of("DNS server:", settings.dnsServer()),
+                        List.of("DNS command:", settings.dnsCommand()),
+                        List.of("DNS resolver:", settings.dnsResolver()),
+                        List.of("Wildcards:", String.join(", ", settings.wildcards())))
                 .filter(row -> !row.getLast().isEmpty())
                 .toList();
     }

@@ -1,5 +1,6 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
@@ -26,7 +27,7 @@ final class AcmeUnsetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        daemon.api().delete(AcmeCommand.PATH);
+        daemon.api().call(HttpsProxyRoutes.UNSET_ACME.at());
         daemon.awaitApplied("proxy");
         terminal.out().println("ACME is off. Its certificates are still served, but not renewed.");
         return CommandLine.ExitCode.OK;

@@ -1,11 +1,8 @@
 package io.skep.cli.proxy;
 
-import io.skep.http.ApiClient;
-import java.io.IOException;
+import io.skep.apitypes.proxy.TunnelSettings;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -37,28 +34,19 @@ final class OutsideOptions {
             description = "Header in which the tunnel sends the client's address, or proxy-protocol")
     private String clientAddress = "";
 
-    /** Returns the request's fields for the given options. */
-    Map<String, Object> fields(ApiClient api) throws IOException {
-        Map<String, Object> fields = new LinkedHashMap<>();
-        if (outsidePort != null) {
-            fields.put("OutsidePort", outsidePort);
-        }
+    @Nullable
+    Integer outsidePort() {
+        return outsidePort;
+    }
+
+    /** Returns null if no option changes the tunnel. */
+    @Nullable
+    TunnelSettings tunnel() {
         if (tunnelPort != null && tunnelPort == 0) {
-            fields.put("Tunnel", Map.of());
-        } else if (tunnelPort != null || !tunnelSources.isEmpty() || !clientAddress.isEmpty()) {
-            fields.put(
-                    "Tunnel",
-                    Map.of(
-                            "Port",
-                            Objects.requireNonNullElse(tunnelPort, 0),
-                            "Sources",
-                            tunnelSources,
-                            "ClientAddress",
-                            clientAddress));
+            return TunnelSettings.CLOSED;
         }
-        if (!fields.isEmpty() && !api.get(ProxyCommand.PATH).has("OutsidePort")) {
-            throw new IOException("this manager supports neither a tunnel nor an outside port; upgrade Skep on it");
-        }
-        return fields;
+        return tunnelPort == null && tunnelSources.isEmpty() && clientAddress.isEmpty()
+                ? null
+                : new TunnelSettings(Objects.requireNonNullElse(tunnelPort, 0), tunnelSources, clientAddress);
     }
 }

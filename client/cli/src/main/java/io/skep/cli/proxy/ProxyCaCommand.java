@@ -1,5 +1,6 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
@@ -26,7 +27,7 @@ final class ProxyCaCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        daemon.api().get(ProxyCommand.PATH + "/ca").text("Certificate").lines().forEach(terminal.out()::println);
+        daemon.api().call(HttpsProxyRoutes.CA.at()).certificate().lines().forEach(terminal.out()::println);
         return CommandLine.ExitCode.OK;
     }
 }

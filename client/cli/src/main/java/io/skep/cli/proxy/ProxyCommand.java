@@ -14,7 +14,6 @@ import picocli.CommandLine.Spec;
         footer = "skep proxy up",
         mixinStandardHelpOptions = true)
 public final class ProxyCommand implements Runnable {
-    static final String PATH = "/skep/proxy";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();

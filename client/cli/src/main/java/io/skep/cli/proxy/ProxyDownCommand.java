@@ -1,5 +1,6 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
@@ -27,7 +28,7 @@ final class ProxyDownCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        daemon.api().delete(ProxyCommand.PATH);
+        daemon.api().call(HttpsProxyRoutes.DISABLE.at());
         daemon.awaitApplied("proxy");
         terminal.out().println("The proxy is off.");
         return CommandLine.ExitCode.OK;

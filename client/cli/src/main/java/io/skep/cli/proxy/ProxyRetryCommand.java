@@ -1,9 +1,10 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.CertificateRetry;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -31,7 +32,7 @@ final class ProxyRetryCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        daemon.api().post(ProxyCommand.PATH + "/retry", Map.of("Name", name));
+        daemon.api().call(HttpsProxyRoutes.RETRY.at().withBody(new CertificateRetry(name)));
         terminal.out().println("Retrying. Check the result with \"skep proxy status\".");
         return CommandLine.ExitCode.OK;
     }

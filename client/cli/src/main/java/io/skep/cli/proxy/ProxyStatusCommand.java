@@ -1,5 +1,11 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.StatusEntry;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.proxy.ProxyDetails;
+import io.skep.apitypes.proxy.TunnelSettings;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -35,86 +41,83 @@ final class ProxyStatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView status = daemon.api().get(ProxyCommand.PATH);
+        JsonView status = daemon.api().json(HttpsProxyRoutes.STATUS.at());
         if (format.isJson()) {
             terminal.printJson(status);
         } else {
-            print(terminal.out(), status);
+            print(terminal.out(), HttpsProxyRoutes.STATUS.response().read(status));
         }
         return CommandLine.ExitCode.OK;
     }
 
-    static void print(PrintWriter out, JsonView status) {
-        if (!status.flag("Enabled")) {
+    static void print(PrintWriter out, ProxyDetails status) {
+        if (!status.enabled()) {
             out.println("The proxy is off. Start it with \"skep proxy up\".");
             return;
         }
-        out.println(
-                "Ports:       " + status.number("HTTPPort") + " (HTTP), " + status.number("HTTPSPort") + " (HTTPS)");
-        if (status.number("OutsidePort") != 0) {
-            out.println("Outside:     port " + status.number("OutsidePort"));
+        out.println("Ports:       " + status.httpPort() + " (HTTP), " + status.httpsPort() + " (HTTPS)");
+        if (status.outsidePort() != 0) {
+            out.println("Outside:     port " + status.outsidePort());
         }
-        JsonView tunnel = status.at("Tunnel");
-        if (tunnel.has("Port")) {
-            out.println("Tunnel:      port " + tunnel.number("Port") + " from "
-                    + String.join(", ", tunnel.strings("Sources")) + ", client address in "
-                    + tunnel.text("ClientAddress"));
+        TunnelSettings tunnel = status.tunnel();
+        if (tunnel.port() != 0) {
+            out.println("Tunnel:      port " + tunnel.port() + " from "
+                    + String.join(", ", tunnel.sources()) + ", client address in "
+                    + tunnel.clientAddress());
         }
-        out.println("Nodes:       " + String.join(", ", status.strings("Nodes")));
-        out.println("LAN domain:  " + (status.text("LANDomain").isEmpty() ? "none" : status.text("LANDomain")));
-        if (status.flag("RequestLog")) {
+        out.println("Nodes:       " + String.join(", ", status.nodes()));
+        out.println("LAN domain:  " + (status.lanDomain().isEmpty() ? "none" : status.lanDomain()));
+        if (status.requestLog()) {
             out.println("Request log: on (skep logs --proxy)");
         }
-        if (!status.strings("LANSubnets").isEmpty()) {
-            out.println("LAN subnets: " + String.join(", ", status.strings("LANSubnets")));
+        if (!status.lanSubnets().isEmpty()) {
+            out.println("LAN subnets: " + String.join(", ", status.lanSubnets()));
         }
-        if (!status.strings("SourceSubnets").isEmpty()) {
-            out.println("Source:      " + String.join(", ", status.strings("SourceSubnets"))
+        if (!status.sourceSubnets().isEmpty()) {
+            out.println("Source:      " + String.join(", ", status.sourceSubnets())
                     + " (for applications' trusted proxies)");
         }
         out.println();
-        printRoutes(out, status.list("Routes"));
-        status.list("Findings").forEach(finding -> printFinding(out, finding));
+        printRoutes(out, status.routes());
+        status.findings().forEach(finding -> printFinding(out, finding));
     }
 
-    private static void printRoutes(PrintWriter out, List<JsonView> routes) {
+    private static void printRoutes(PrintWriter out, List<ProxyDetails.Route> routes) {
         if (routes.isEmpty()) {
             out.println("No routes. Give a service the labels io.skep.proxy.host and io.skep.proxy.port.");
             return;
         }
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("URL", "SERVICE", "TASKS", "ACCESS", "CERTIFICATE"));
-        for (JsonView route : routes) {
+        for (ProxyDetails.Route route : routes) {
             rows.add(List.of(
-                    route.text("URL"),
+                    route.url(),
                     backend(route),
-                    route.text("Service").isEmpty() ? "-" : Long.toString(route.number("RunningTasks")),
-                    route.text("Access"),
-                    route.text("Certificate")));
+                    route.service().isEmpty() ? "-" : Long.toString(route.runningTasks()),
+                    JsonEnums.name(route.access()),
+                    route.certificate()));
         }
         TextTable.lines(rows).forEach(out::println);
     }
 
-    private static String backend(JsonView route) {
-        if (route.flag("Dashboard")) {
+    private static String backend(ProxyDetails.Route route) {
+        if (route.dashboard()) {
             return "(dashboard)";
-        } else if (route.text("Redirect").startsWith("http")) {
-            return "(redirect to " + route.text("Redirect") + ")";
+        } else if (route.redirect().startsWith("http")) {
+            return "(redirect to " + route.redirect() + ")";
         }
-        List<String> options = route.strings("Options");
-        return (route.text("Service").isEmpty()
-                        ? route.text("Target")
-                        : route.text("Service") + ":" + route.number("Port"))
+        List<String> options = route.options();
+        return (route.service().isEmpty() ? route.target() : route.service() + ":" + route.port())
                 + (options.isEmpty() ? "" : " (" + String.join(", ", options) + ")");
     }
 
-    private static void printFinding(PrintWriter out, JsonView finding) {
-        String name = finding.text("Name");
+    private static void printFinding(PrintWriter out, StatusEntry finding) {
+        String name = finding.name();
         out.println();
-        out.println((name.isEmpty() ? "" : finding.text("ObjectType") + " " + name + ": ") + finding.text("Message"));
-        for (JsonView hint : finding.list("Hints")) {
-            out.println("  " + hint.text("Text"));
-            hint.text("Command").lines().forEach(line -> out.println("    " + line));
+        out.println((name.isEmpty() ? "" : finding.objectType() + " " + name + ": ") + finding.message());
+        for (Hint hint : finding.hints()) {
+            out.println("  " + hint.text());
+            hint.command().lines().forEach(line -> out.println("    " + line));
         }
     }
 }

@@ -1,13 +1,13 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.proxy.ProxyChange;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.http.ManagerFeatures;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -69,25 +69,30 @@ final class ProxyUpCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        daemon.api().post(ProxyCommand.PATH, request());
+        ProxyChange change = change();
+        for (String feature : change.routingFeatures()) {
+            ManagerFeatures.require(daemon.api(), ProxyChange.ROUTING_LEVEL, feature);
+        }
+        daemon.api().call(HttpsProxyRoutes.ENABLE.at().withBody(change));
         daemon.awaitApplied("proxy");
-        ProxyStatusCommand.print(terminal.out(), daemon.api().get(ProxyCommand.PATH));
+        ProxyStatusCommand.print(terminal.out(), daemon.api().call(HttpsProxyRoutes.STATUS.at()));
         return CommandLine.ExitCode.OK;
     }
 
-    private Map<String, @Nullable Object> request() throws IOException {
-        Map<String, @Nullable Object> request = new LinkedHashMap<>(outside.fields(daemon.api()));
-        request.put("HTTPPort", httpPort);
-        request.put("RequestLog", requestLog);
-        request.put("HTTPSPort", httpsPort);
-        request.put("LANDomain", lanDomain);
-        request.put("Accept", accept);
-        request.values().removeIf(Objects::isNull);
-        if (!lanSubnets.isEmpty()) {
-            request.put(
-                    "LANSubnets",
-                    lanSubnets.stream().filter(subnet -> !subnet.isEmpty()).toList());
-        }
-        return request;
+    private ProxyChange change() {
+        return new ProxyChange(
+                httpPort,
+                httpsPort,
+                lanDomain,
+                lanSubnets.isEmpty()
+                        ? null
+                        : lanSubnets.stream()
+                                .filter(subnet -> !subnet.isEmpty())
+                                .toList(),
+                accept,
+                outside.outsidePort(),
+                outside.tunnel(),
+                requestLog,
+                null);
     }
 }

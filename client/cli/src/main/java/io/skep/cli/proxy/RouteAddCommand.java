@@ -1,5 +1,7 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.DeviceRoute;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.certs.TextDecoder;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
@@ -98,9 +100,9 @@ final class RouteAddCommand implements Callable<Integer> {
                 "login-exempt",
                 loginExempt));
         settings.values().removeIf(String::isEmpty);
-        daemon.api().post(RouteCommand.PATH, Map.of("Name", name, "URL", url, "Settings", settings));
+        daemon.api().call(HttpsProxyRoutes.PUT_ROUTE.at().withBody(new DeviceRoute(name, url, settings)));
         daemon.awaitApplied("proxy");
-        ProxyStatusCommand.print(terminal.out(), daemon.api().get(ProxyCommand.PATH));
+        ProxyStatusCommand.print(terminal.out(), daemon.api().call(HttpsProxyRoutes.STATUS.at()));
         return CommandLine.ExitCode.OK;
     }
 

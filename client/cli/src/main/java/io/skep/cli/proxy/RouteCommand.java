@@ -14,7 +14,6 @@ import picocli.CommandLine.Spec;
         footer = "skep proxy route ls",
         mixinStandardHelpOptions = true)
 final class RouteCommand implements Runnable {
-    static final String PATH = ProxyCommand.PATH + "/routes";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();

@@ -1,10 +1,12 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.json.JsonEncoder;
+import io.skep.apitypes.proxy.DeviceRoute;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,20 +37,21 @@ final class RouteListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView routes = daemon.api().get(ProxyCommand.PATH).at("ExternalRoutes");
+        List<DeviceRoute> routes =
+                daemon.api().call(HttpsProxyRoutes.STATUS.at()).externalRoutes();
         if (format.isJson()) {
-            terminal.printJson(routes.list().stream().map(JsonView::fields).toList());
+            terminal.printJson(JsonEncoder.tree(routes));
         } else {
             List<List<String>> rows = new ArrayList<>();
             rows.add(List.of("NAME", "URL", "SETTINGS"));
-            routes.list().forEach(route -> rows.add(List.of(route.text("Name"), route.text("URL"), settings(route))));
+            routes.forEach(route -> rows.add(List.of(route.name(), route.url(), settings(route))));
             TextTable.lines(rows).forEach(terminal.out()::println);
         }
         return CommandLine.ExitCode.OK;
     }
 
-    private static String settings(JsonView route) {
-        return route.texts("Settings").entrySet().stream()
+    private static String settings(DeviceRoute route) {
+        return route.settings().entrySet().stream()
                 .map(each -> each.getKey() + "="
                         + (each.getValue().contains("-----BEGIN") ? "(certificate)" : each.getValue()))
                 .sorted()

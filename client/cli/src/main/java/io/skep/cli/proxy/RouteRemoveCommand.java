@@ -1,10 +1,10 @@
 package io.skep.cli.proxy;
 
+import io.skep.apitypes.proxy.DeviceRoute;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -35,7 +35,7 @@ final class RouteRemoveCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         for (String name : names) {
-            daemon.api().delete(RouteCommand.PATH + "?name=" + URLEncoder.encode(name, StandardCharsets.UTF_8));
+            daemon.api().call(HttpsProxyRoutes.REMOVE_ROUTE.at().withQuery(new DeviceRoute.Query(name)));
             terminal.out().println(name);
         }
         daemon.awaitApplied("proxy");

@@ -10,6 +10,7 @@ import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
+import io.skep.http.ManagerFeatures;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -106,6 +107,8 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
     @Override
     protected void run(ApiClient api) throws IOException, InterruptedException {
         ServiceTarget target = resolve(api, name);
+        ManagerFeatures.requireLabels(
+                api, addedLabels.stream().map(label -> label.split("=", 2)[0]).toList());
         String auth = withRegistryAuth
                 ? new DockerLogins(terminal.environment())
                         .headerFor(

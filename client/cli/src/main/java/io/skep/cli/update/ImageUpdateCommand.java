@@ -1,13 +1,14 @@
 package io.skep.cli.update;
 
+import io.skep.apitypes.update.ImageCheckRequest;
+import io.skep.apitypes.update.ImageUpdateRoutes;
+import io.skep.apitypes.update.WatchedImage;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -25,8 +26,7 @@ import picocli.CommandLine.Spec;
         footer = "skep update ls",
         mixinStandardHelpOptions = true)
 public final class ImageUpdateCommand implements Runnable {
-    static final String PATH = "/skep/updates";
-    static final String HISTORY_PATH = "/skep/stack-updates";
+
     static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(200), 5);
     private static final int CHECK_POLLS_MAX = 600;
 
@@ -51,15 +51,15 @@ public final class ImageUpdateCommand implements Runnable {
      *
      * @param resume whether to end the pause that a restore has imposed on their updates
      */
-    static List<JsonView> check(ApiClient api, List<String> names, boolean resume)
+    static List<WatchedImage> check(ApiClient api, List<String> names, boolean resume)
             throws IOException, InterruptedException {
-        List<String> ids = api.post(PATH + "/check", Map.of("Services", names, "Resume", resume))
-                .strings("IDs");
+        List<String> ids = api.call(ImageUpdateRoutes.CHECK.at().withBody(new ImageCheckRequest(names, resume)))
+                .ids();
         return POLL.until(polls -> {
-            List<JsonView> services = api.get(PATH).list("Services").stream()
-                    .filter(service -> ids.isEmpty() || ids.contains(service.text("ID")))
+            List<WatchedImage> services = api.call(ImageUpdateRoutes.LIST.at()).services().stream()
+                    .filter(service -> ids.isEmpty() || ids.contains(service.id()))
                     .toList();
-            if (services.stream().noneMatch(service -> service.text("State").equals("checking"))) {
+            if (services.stream().noneMatch(service -> service.state() == WatchedImage.State.CHECKING)) {
                 return Optional.of(services);
             }
             if (polls == CHECK_POLLS_MAX) {

@@ -1,5 +1,12 @@
 package io.skep.cli.update;
 
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.json.JsonEncoder;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.update.ImageUpdateRoutes;
+import io.skep.apitypes.update.WatchedImage;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -12,12 +19,14 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,19 +68,21 @@ final class ImageUpdateListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<JsonView> services = check
+        List<WatchedImage> services = check
                 ? ImageUpdateCommand.check(daemon.api(), List.of(), false)
-                : daemon.api().get(ImageUpdateCommand.PATH).list("Services");
-        List<JsonView> history = daemon.api().list(ImageUpdateCommand.HISTORY_PATH).stream()
-                .filter(update -> !update.flag("Plain"))
-                .limit(all ? Long.MAX_VALUE : HISTORY_DEFAULT)
-                .toList();
+                : daemon.api().call(ImageUpdateRoutes.LIST.at()).services();
+        List<StackDeployment> history = new ArrayList<>();
+        List<JsonView> historyJson = new ArrayList<>();
+        for (JsonView json : daemon.api().json(DeploymentRoutes.LIST.at()).list()) {
+            StackDeployment update = JsonDecoder.read(StackDeployment.class, json);
+            if (!update.plain() && (all || history.size() < HISTORY_DEFAULT)) {
+                history.add(update);
+                historyJson.add(json);
+            }
+        }
         if (format.isJson()) {
-            terminal.printJson(new TreeMap<>(Map.of(
-                    "Services",
-                    services.stream().map(JsonView::fields).toList(),
-                    "History",
-                    history.stream().map(JsonView::fields).toList())));
+            terminal.printJson(new TreeMap<>(
+                    Map.of("Services", JsonEncoder.tree(services), "History", JsonEncoder.tree(historyJson))));
             return CommandLine.ExitCode.OK;
         }
         if (services.isEmpty()) {
@@ -99,35 +110,36 @@ final class ImageUpdateListCommand implements Callable<Integer> {
                 .forEach(terminal.out()::println);
     }
 
-    private static List<String> service(JsonView service) {
-        String image = service.text("Image");
-        String available = service.text("Available");
+    private static List<String> service(WatchedImage service) {
+        String image = service.image();
+        String available = service.available();
         String version = available.isEmpty()
                 ? ""
                 : UpdatedImages.tag(available) + (UpdatedImages.isSameTag(available, image) ? " (new digest)" : "");
-        String state = service.text("State") + (service.has("DueAt") ? " until " + time(service.text("DueAt")) : "");
+        String state =
+                JsonEnums.name(service.state()) + (service.dueAt() != null ? " until " + time(service.dueAt()) : "");
         return List.of(
-                service.text("Name"),
-                service.text("Policy"),
+                service.name(),
+                service.policy(),
                 image.split("@", 2)[0],
                 version,
-                time(service.text("CheckedAt")),
-                withCause(state, service.text("Detail")));
+                time(service.checkedAt()),
+                withCause(state, service.detail()));
     }
 
-    private static List<String> update(JsonView update) {
+    private static List<String> update(StackDeployment update) {
         return List.of(
-                time(update.text("StartedAt")),
-                update.text("Stack"),
-                update.text("Undoes").isEmpty() ? update.text("Origin") : "the previous version",
-                withCause(update.text("Phase").replace('_', ' '), update.text("Error")));
+                time(update.startedAt()),
+                update.stack(),
+                update.undoes().isEmpty() ? update.origin() : "the previous version",
+                withCause(JsonEnums.name(update.phase()).replace('_', ' '), update.error()));
     }
 
     private static String withCause(String state, String cause) {
         return cause.isEmpty() ? state : state + ": " + cause;
     }
 
-    private static String time(String instant) {
-        return instant.isEmpty() ? "" : TIME.format(Instant.parse(instant));
+    private static String time(@Nullable Instant instant) {
+        return instant == null ? "" : TIME.format(instant);
     }
 }

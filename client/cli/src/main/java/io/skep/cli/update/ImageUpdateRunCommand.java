@@ -1,18 +1,20 @@
 package io.skep.cli.update;
 
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.update.ImageUpdateRoutes;
+import io.skep.apitypes.update.StartedImageUpdate;
+import io.skep.apitypes.update.WatchedImage;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
-import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -54,21 +56,21 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        daemon.api().list(ImageUpdateCommand.HISTORY_PATH).stream()
-                .filter(update -> update.flag("Finished"))
-                .forEach(update -> knownUpdates.add(update.text("ID")));
-        List<JsonView> services = ImageUpdateCommand.check(daemon.api(), names, true).stream()
-                .filter(service -> !names.isEmpty() || !service.text("Policy").equals("notify"))
+        daemon.api().call(DeploymentRoutes.LIST.at()).stream()
+                .filter(StackDeployment::finished)
+                .forEach(update -> knownUpdates.add(update.id()));
+        List<WatchedImage> services = ImageUpdateCommand.check(daemon.api(), names, true).stream()
+                .filter(service -> !names.isEmpty() || !service.policy().equals("notify"))
                 .toList();
         if (services.isEmpty()) {
             terminal.out()
                     .println("No service has the label " + SkepLabel.UPDATE.key() + " with digest, patch or minor.");
         }
-        for (JsonView service : services) {
+        for (WatchedImage service : services) {
             if (!awaitUpdates(service)) {
                 update(
-                        service.text("State").equals("updating")
-                                ? ImageUpdateCommand.check(daemon.api(), List.of(service.text("ID")), false)
+                        service.state() == WatchedImage.State.UPDATING
+                                ? ImageUpdateCommand.check(daemon.api(), List.of(service.id()), false)
                                         .getFirst()
                                 : service);
             }
@@ -76,21 +78,22 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
         return failed ? CommandLine.ExitCode.SOFTWARE : CommandLine.ExitCode.OK;
     }
 
-    private void update(JsonView service) throws IOException, InterruptedException {
-        String name = service.text("Name");
-        String state = service.text("State");
-        if (state.equals("current")) {
-            String detail = service.text("Detail");
+    private void update(WatchedImage service) throws IOException, InterruptedException {
+        String name = service.name();
+        WatchedImage.State state = service.state();
+        if (state == WatchedImage.State.CURRENT) {
+            String detail = service.detail();
             terminal.out().println(name + ": up to date" + (detail.isEmpty() ? "" : "; " + detail));
-        } else if (state.equals("error")) {
-            fail("failed to check the image of " + name + ": " + service.text("Detail"));
-        } else if (state.equals("unsuitable") || (state.equals("skipped") && !retry)) {
+        } else if (state == WatchedImage.State.ERROR) {
+            fail("failed to check the image of " + name + ": " + service.detail());
+        } else if (state == WatchedImage.State.UNSUITABLE || (state == WatchedImage.State.SKIPPED && !retry)) {
             terminal.out()
-                    .println(name + ": skipping " + UpdatedImages.shortName(service.text("Available")) + ": "
-                            + service.text("Detail"));
+                    .println(name + ": skipping " + UpdatedImages.shortName(service.available()) + ": "
+                            + service.detail());
         } else {
             try {
-                daemon.api().post(ImageUpdateCommand.PATH + "/" + service.text("ID") + "/run?retry=" + retry, Map.of());
+                daemon.api()
+                        .call(ImageUpdateRoutes.RUN.at(service.id()).withQuery(new StartedImageUpdate.Query(retry)));
             } catch (ApiStatusException e) {
                 if (!awaitUpdates(service)) {
                     fail("failed to update " + name + ": " + e.getMessage());
@@ -105,31 +108,31 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
      * Follows the new updates of a service's stack, and returns whether one has included the service. The check may
      * have started an automatic update, and one update can include several services.
      */
-    private boolean awaitUpdates(JsonView service) throws IOException, InterruptedException {
-        for (JsonView update : daemon.api()
-                .list(ImageUpdateCommand.HISTORY_PATH + "?stack=" + ApiRequest.encode(service.text("Stack")))
+    private boolean awaitUpdates(WatchedImage service) throws IOException, InterruptedException {
+        for (StackDeployment update : daemon.api()
+                .call(DeploymentRoutes.LIST.at().withQuery(new StackDeployment.ListQuery(service.stack())))
                 .reversed()) {
-            if (knownUpdates.add(update.text("ID"))) {
+            if (knownUpdates.add(update.id())) {
                 follow(update);
-                updatedServices.addAll(update.strings("Services"));
+                updatedServices.addAll(update.services());
             }
         }
-        return updatedServices.contains(service.text("Name"));
+        return updatedServices.contains(service.name());
     }
 
-    private void follow(JsonView started) throws IOException, InterruptedException {
-        String services = String.join(", ", started.strings("Services"));
-        String target = started.text("Origin").isEmpty() ? "" : " to " + started.text("Origin");
+    private void follow(StackDeployment started) throws IOException, InterruptedException {
+        String services = String.join(", ", started.services());
+        String target = started.origin().isEmpty() ? "" : " to " + started.origin();
         terminal.out().println("Updating " + services + target);
         PollLoop.OutageLimit outages = terminal.outageLimit("the update");
-        JsonView update = ImageUpdateCommand.POLL.until(_ -> outages.attempt(
-                        () -> daemon.api().get(ImageUpdateCommand.HISTORY_PATH + "/" + started.text("ID")))
-                .filter(each -> each.flag("Finished")));
-        if (update.text("Phase").equals("succeeded")) {
+        StackDeployment update = ImageUpdateCommand.POLL.until(_ -> outages.attempt(
+                        () -> daemon.api().call(DeploymentRoutes.INSPECT.at(started.id())))
+                .filter(StackDeployment::finished));
+        if (update.phase() == StackDeployment.Phase.SUCCEEDED) {
             terminal.out().println(services + ": updated");
         } else {
-            fail(services + ": " + update.text("Status"));
-            update.strings("Details").forEach(line -> terminal.err().println("  " + line));
+            fail(services + ": " + update.status());
+            update.details().forEach(line -> terminal.err().println("  " + line));
         }
     }
 

@@ -1,5 +1,11 @@
 package io.skep.cli.user;
 
+import io.skep.apitypes.access.AccessRoutes;
+import io.skep.apitypes.access.AccessSettings;
+import io.skep.apitypes.access.RoleGrant;
+import io.skep.apitypes.address.AddressRoutes;
+import io.skep.apitypes.user.NewUser;
+import io.skep.apitypes.user.UserRoutes;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.CertificateDirectory;
 import io.skep.certs.api.CertificateOptions;
@@ -9,7 +15,6 @@ import io.skep.certs.api.HostAddress;
 import io.skep.cli.certs.CaOptions;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
 import io.skep.common.ShellWords;
 import io.skep.common.network.UserNames;
 import io.skep.provision.apply.ClusterCertificates;
@@ -19,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +103,7 @@ final class UserAddCommand implements Callable<Integer> {
         if (Files.exists(file)) {
             throw new IOException(file + " already exists; remove it, or choose another file with --output");
         }
-        JsonView access = daemon.api().get("/skep/access");
+        AccessSettings access = daemon.api().call(AccessRoutes.LIST.at());
         CertificateDirectory directory = authority.openFor(terminal, daemon.clusterName());
         List<CertificateDirectory.Entry> certificates = directory.list();
         String cluster = daemon.clusterName().isEmpty() ? "skep" : daemon.clusterName();
@@ -110,30 +114,25 @@ final class UserAddCommand implements Callable<Integer> {
                 directory.issueContext(user, cluster, endpoint, terminal.clock().instant());
         context.write(file.toAbsolutePath());
         try {
-            if (!access.flag("Enabled") && daemon.isOfAppliedCluster()) {
+            if (!access.enabled() && daemon.isOfAppliedCluster()) {
                 var _ = OwnerAccess.grant(daemon.api());
             }
             daemon.api()
-                    .post(
-                            UserCommand.PATH,
-                            Map.of(
-                                    "User",
+                    .call(UserRoutes.ADD
+                            .at()
+                            .withBody(new NewUser(
                                     user,
-                                    "Role",
                                     role,
-                                    "Stacks",
                                     stacks,
-                                    "Allowed",
                                     allowed,
-                                    "Fingerprint",
-                                    context.identity().fingerprint()));
+                                    context.identity().fingerprint())));
         } catch (IOException e) {
             // Without access control, the file would make its holder an administrator.
             Files.delete(file);
             throw e;
         }
         daemon.awaitApplied("access");
-        if (!access.flag("Enabled")) {
+        if (!access.enabled()) {
             reportEnabled(certificates);
         }
         if (!isCertified(certificates, host)) {
@@ -148,7 +147,7 @@ final class UserAddCommand implements Callable<Integer> {
     }
 
     private String defaultAddress(List<CertificateDirectory.Entry> certificates) throws IOException {
-        String floating = daemon.api().get("/skep/address").text("Address").split("/", 2)[0];
+        String floating = daemon.api().call(AddressRoutes.STATUS.at()).address().split("/", 2)[0];
         if (isCertified(certificates, floating)) {
             return floating;
         }
@@ -168,8 +167,8 @@ final class UserAddCommand implements Callable<Integer> {
 
     private void reportEnabled(List<CertificateDirectory.Entry> certificates) throws IOException {
         terminal.out().println("Enabled access control.");
-        List<String> subjects = daemon.api().get("/skep/access").list("Rules").stream()
-                .map(rule -> rule.text("Subject"))
+        List<String> subjects = daemon.api().call(AccessRoutes.LIST.at()).rules().stream()
+                .map(RoleGrant::subject)
                 .toList();
         List<String> denied = certificates.stream()
                 .filter(entry -> entry.kind() == CertificateDirectory.Kind.CLIENT)

@@ -15,7 +15,6 @@ import picocli.CommandLine.Spec;
         footer = "skep user add anna --role operator",
         mixinStandardHelpOptions = true)
 public final class UserCommand implements Runnable {
-    static final String PATH = "/skep/users";
 
     @Spec
     private CommandSpec spec = CommandSpec.create();

@@ -1,5 +1,7 @@
 package io.skep.cli.user;
 
+import io.skep.apitypes.access.AccessRoutes;
+import io.skep.apitypes.access.OwnAccess;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.ContextFile;
 import io.skep.cli.command.CommandContext;
@@ -55,8 +57,8 @@ final class UserImportCommand implements Callable<Integer> {
                 .importFile(imported, endpoint);
         terminal.out().println("Created the context " + context + " for " + user + "; you can delete " + file + ".");
         try {
-            JsonView self = new DaemonClient(terminal, null, context).api().get("/skep/access/self");
-            terminal.out().println("Connected to " + endpoint + " as " + self.text("Role") + ".");
+            OwnAccess self = new DaemonClient(terminal, null, context).api().call(AccessRoutes.SELF.at());
+            terminal.out().println("Connected to " + endpoint + " as " + self.role() + ".");
         } catch (IOException e) {
             throw new IOException("the context does not work: " + e.getMessage(), e);
         }

@@ -1,5 +1,8 @@
 package io.skep.cli.user;
 
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.user.CredentialSummary;
+import io.skep.apitypes.user.UserRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -34,19 +37,19 @@ final class UserListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        List<JsonView> credentials = daemon.api().list(UserCommand.PATH);
+        JsonView json = daemon.api().json(UserRoutes.LIST.at());
         if (format.isJson()) {
-            terminal.printJson(credentials.stream().map(JsonView::fields).toList());
+            terminal.printJson(json.list().stream().map(JsonView::fields).toList());
         } else {
             List<List<String>> rows = new ArrayList<>();
             rows.add(List.of("ID", "USER", "TYPE", "ROLE", "LIMITED TO"));
-            for (JsonView each : credentials) {
+            for (CredentialSummary each : UserRoutes.LIST.response().read(json)) {
                 rows.add(List.of(
-                        each.text("ID"),
-                        each.text("User"),
-                        each.text("Type"),
-                        String.join(",", each.strings("Roles")),
-                        String.join(",", each.strings("Scope"))));
+                        each.id(),
+                        each.user(),
+                        JsonEnums.name(each.type()),
+                        String.join(",", each.roles()),
+                        String.join(",", each.scope())));
             }
             TextTable.lines(rows).forEach(terminal.out()::println);
         }

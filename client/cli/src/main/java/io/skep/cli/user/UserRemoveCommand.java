@@ -1,8 +1,8 @@
 package io.skep.cli.user;
 
+import io.skep.apitypes.user.UserRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -34,7 +34,7 @@ final class UserRemoveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        daemon.api().delete(UserCommand.PATH + "/" + ApiRequest.encode(name));
+        daemon.api().call(UserRoutes.REMOVE.at(name));
         daemon.awaitApplied("access");
         terminal.out().println("Revoked " + name + ".");
         return CommandLine.ExitCode.OK;

@@ -1,12 +1,12 @@
 package io.skep.cli.user;
 
+import io.skep.apitypes.user.IssuedToken;
+import io.skep.apitypes.user.UserRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -40,14 +40,14 @@ final class UserTokenCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView token =
-                daemon.api().post(UserCommand.PATH + "/" + ApiRequest.encode(user) + "/tokens", Map.of("Host", host));
+        JsonView json = daemon.api().json(UserRoutes.ADD_TOKEN.at(user).withBody(new IssuedToken.Request(host)));
         daemon.awaitApplied("access");
         if (format.isJson()) {
-            terminal.printJson(token);
+            terminal.printJson(json);
         } else {
-            terminal.out().println("Skep-Token: " + token.text("Token"));
-            terminal.err().println("This header is shown only once. To revoke it: skep user rm " + token.text("ID"));
+            IssuedToken token = UserRoutes.ADD_TOKEN.response().read(json);
+            terminal.out().println("Skep-Token: " + token.token());
+            terminal.err().println("This header is shown only once. To revoke it: skep user rm " + token.id());
         }
         return CommandLine.ExitCode.OK;
     }

@@ -1,5 +1,6 @@
 package io.skep.control.image;
 
+import io.skep.apitypes.update.WatchedImage.WaitCode;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.wire.ImageCandidate;
@@ -19,9 +20,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param image the newer image that the state is about, or empty
  * @param at when a waiting update becomes due, if that is known
+ * @param waitCode why it waits, or null in another state
  */
 public record UpdateOutlook(
-        State state, String image, String detail, @Nullable Instant at) {
+        State state,
+        String image,
+        String detail,
+        @Nullable Instant at,
+        @Nullable WaitCode waitCode) {
     /** Each aborted update sends a notification, so retries are rare. */
     private static final Duration AFTER_ABORT = Duration.ofHours(20);
 
@@ -43,7 +49,11 @@ public record UpdateOutlook(
     }
 
     private UpdateOutlook(State state, String image, String detail) {
-        this(state, image, detail, null);
+        this(state, image, detail, null, null);
+    }
+
+    private UpdateOutlook(WaitCode code, String image, String reason) {
+        this(State.WAITING, image, reason, null, code);
     }
 
     public static UpdateOutlook of(WatchedService watched, Instant now) {
@@ -80,7 +90,12 @@ public record UpdateOutlook(
                 .findFirst()
                 .orElseGet(() -> Collections.min(usable, Comparator.comparing(policy::matureAt)));
         if (policy.matureAt(next).isAfter(now)) {
-            return waiting(watched, next.getImage(), "younger than the minimum age", policy.matureAt(next));
+            return waiting(
+                    watched,
+                    next.getImage(),
+                    WaitCode.MINIMUM_AGE,
+                    "younger than the minimum age",
+                    policy.matureAt(next));
         }
         return watched.policy().isAutomatic()
                 ? scheduled(watched, next.getImage(), now)
@@ -119,39 +134,41 @@ public record UpdateOutlook(
 
     private static UpdateOutlook scheduled(WatchedService watched, String image, Instant now) {
         if (watched.watch().getPaused()) {
-            return new UpdateOutlook(State.WAITING, image, "paused since the restore, until skep update run");
+            return new UpdateOutlook(WaitCode.PAUSED, image, "paused since the restore, until skep update run");
         }
         Service service = watched.service();
         if (service.getStopped()) {
-            return new UpdateOutlook(State.WAITING, image, "the service is stopped");
+            return new UpdateOutlook(WaitCode.SERVICE_STOPPED, image, "the service is stopped");
         }
         if (service.getSpec().hasReplicated()
                 && service.getSpec().getReplicated().getReplicas() == 0) {
-            return new UpdateOutlook(State.WAITING, image, "the service is scaled to 0");
+            return new UpdateOutlook(WaitCode.NO_REPLICAS, image, "the service is scaled to 0");
         }
         UpdateStatus.UpdateState rolling = service.getUpdateStatus().getState();
         if (rolling == UpdateStatus.UpdateState.UPDATING || rolling == UpdateStatus.UpdateState.ROLLBACK_STARTED) {
-            return new UpdateOutlook(State.WAITING, image, "a rolling update is in progress");
+            return new UpdateOutlook(WaitCode.ROLLING_UPDATE, image, "a rolling update is in progress");
         }
         if (watched.watch().getCheck().getRejected()) {
-            return new UpdateOutlook(State.WAITING, image, watched.watch().getRejection());
+            return new UpdateOutlook(WaitCode.REJECTED, image, watched.watch().getRejection());
         }
         Instant retryAt = watched.abortedUpdate(image)
                 .map(update -> ProtoTimes.instant(update.getFinishedAt()).plus(AFTER_ABORT))
                 .orElse(now);
         if (retryAt.isAfter(now)) {
-            return waiting(watched, image, "the last attempt was aborted", retryAt);
+            return waiting(watched, image, WaitCode.ATTEMPT_ABORTED, "the last attempt was aborted", retryAt);
         }
-        UpdateOutlook forWindow = waiting(watched, image, "outside the window", now);
+        UpdateOutlook forWindow = waiting(watched, image, WaitCode.OUTSIDE_WINDOW, "outside the window", now);
         return now.equals(forWindow.at()) ? new UpdateOutlook(State.DUE, image, "") : forWindow;
     }
 
-    private static UpdateOutlook waiting(WatchedService watched, String image, String reason, Instant earliest) {
+    private static UpdateOutlook waiting(
+            WatchedService watched, String image, WaitCode code, String reason, Instant earliest) {
         UpdateWindow window = watched.policy().window();
         return new UpdateOutlook(
                 State.WAITING,
                 image,
                 reason,
-                window == null || !watched.policy().isAutomatic() ? earliest : window.firstOpen(earliest));
+                window == null || !watched.policy().isAutomatic() ? earliest : window.firstOpen(earliest),
+                code);
     }
 }

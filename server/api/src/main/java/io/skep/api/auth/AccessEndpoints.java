@@ -2,13 +2,18 @@ package io.skep.api.auth;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
 import io.skep.api.json.RoleJson;
+import io.skep.apitypes.None;
+import io.skep.apitypes.access.AccessChange;
+import io.skep.apitypes.access.AccessCheckRequest;
+import io.skep.apitypes.access.AccessDecision;
+import io.skep.apitypes.access.AccessRoutes;
+import io.skep.apitypes.access.AccessSettings;
+import io.skep.apitypes.access.AuditEntries;
+import io.skep.apitypes.access.CertificateRevocation;
+import io.skep.apitypes.access.RoleGrant;
 import io.skep.control.access.CallerPermissions;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
@@ -16,8 +21,7 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.RevokedCertificate;
 import io.skep.wire.UpdateAccess;
 import java.io.IOException;
-import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 
 /** {@code /skep/access}: manages access control rules and reads the audit log. A Skep extension. */
 public final class AccessEndpoints {
@@ -32,106 +36,98 @@ public final class AccessEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/access", this::list);
-        router.add("POST", "/skep/access", this::change);
-        router.add("POST", "/skep/access/check", this::check);
-        router.add("GET", "/skep/access/log", this::log);
+        router.add(AccessRoutes.LIST, _ -> list());
+        router.add(AccessRoutes.CHANGE, call -> change(call.body()));
+        router.add(AccessRoutes.CHECK, call -> check(call.body()));
+        router.add(AccessRoutes.LOG, call -> log(call.query()));
     }
 
     /** Returns the last entries of this node's audit log. */
-    private Reply log(Call call) throws IOException {
+    private AuditEntries log(AuditEntries.Query query) throws IOException {
         int lines;
         try {
-            lines = Integer.parseInt(call.query("tail").isEmpty() ? "100" : call.query("tail"));
+            lines = Integer.parseInt(query.tail().isEmpty() ? "100" : query.tail());
         } catch (NumberFormatException e) {
             lines = 0;
         }
         if (lines < 1 || lines > LINES_MAX) {
             throw new ApiException(
-                    400, "invalid tail \"" + call.query("tail") + "\": expected a number from 1 to " + LINES_MAX);
+                    400, "invalid tail \"" + query.tail() + "\": expected a number from 1 to " + LINES_MAX);
         }
-        String user = call.query("user");
-        List<Map<?, ?>> entries = audit.tail(lines, entry -> user.isEmpty() || user.equals(entry.get("user")));
-        return Reply.json(JsonOut.object(out -> out.tree("Entries", entries)));
+        String user = query.user();
+        return new AuditEntries(audit.tail(lines, entry -> user.isEmpty() || user.equals(entry.user())));
     }
 
-    private Reply list(Call call) {
+    private AccessSettings list() {
         Access access = CallerPermissions.access(clusterProvider.cluster().read());
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("Enabled", access.getEnabled());
-            out.array("Rules", access.getRulesList(), AccessEndpoints::write);
-            out.array("Revoked", access.getRevokedList(), (item, certificate) -> {
-                item.text("Fingerprint", certificate.getFingerprint());
-                item.text("Name", certificate.getName());
-            });
-        }));
+        return new AccessSettings(
+                access.getEnabled(),
+                access.getRulesList().stream().map(AccessEndpoints::describe).toList(),
+                access.getRevokedList().stream()
+                        .map(each -> new CertificateRevocation(each.getFingerprint(), each.getName()))
+                        .toList());
     }
 
-    private static void write(JsonOut out, AccessRule rule) {
-        out.text("Subject", rule.getSubject());
-        out.text("Role", EnumNames.lower(rule.getRole()));
-        out.texts("Stacks", rule.getStacksList());
-        out.texts("Labels", rule.getLabelsList());
-        out.texts("Nodes", rule.getNodesList());
-        out.texts("Allowed", rule.getAllowedList());
+    private static RoleGrant describe(AccessRule rule) {
+        return new RoleGrant(
+                rule.getSubject(),
+                EnumNames.lower(rule.getRole()),
+                rule.getStacksList(),
+                rule.getLabelsList(),
+                rule.getNodesList(),
+                rule.getAllowedList());
     }
 
-    private Reply change(Call call) {
-        JsonIn in = call.json();
+    private None change(AccessChange in) {
         UpdateAccess.Builder change = UpdateAccess.newBuilder();
         int asked = 0;
-        if (in.has("Enabled")) {
-            change.setEnabled(in.flag("Enabled"));
+        if (in.enabled() != null) {
+            change.setEnabled(in.enabled());
             asked++;
         }
-        if (in.has("Grant")) {
-            change.setGrant(rule(in.object("Grant")));
+        if (in.grant() != null) {
+            change.setGrant(rule(in.grant()));
             asked++;
         }
-        if (in.has("Revoke")) {
-            change.setRevoke(in.text("Revoke"));
+        if (in.revoke() != null) {
+            change.setRevoke(in.revoke());
             asked++;
         }
-        if (in.has("RevokeCertificate")) {
-            JsonIn certificate = in.object("RevokeCertificate");
+        if (in.revokeCertificate() != null) {
+            CertificateRevocation certificate = in.revokeCertificate();
             change.setRevokeCertificate(RevokedCertificate.newBuilder()
-                    .setFingerprint(certificate.text("Fingerprint"))
-                    .setName(certificate.text("Name")));
+                    .setFingerprint(certificate.fingerprint())
+                    .setName(certificate.name()));
             asked++;
         }
         if (asked != 1) {
             throw new ApiException(400, "expected exactly one of Enabled, Grant, Revoke and RevokeCertificate");
         }
         clusterProvider.execute(command -> command.setUpdateAccess(change));
-        return Reply.json(JsonOut.object(_ -> {}));
+        return None.NONE;
     }
 
-    private static AccessRule rule(JsonIn in) {
+    private static AccessRule rule(RoleGrant in) {
         return AccessRule.newBuilder()
-                .setSubject(in.text("Subject"))
-                .setRole(RoleJson.read(in.text("Role")))
-                .addAllStacks(in.texts("Stacks"))
-                .addAllLabels(in.texts("Labels"))
-                .addAllNodes(in.texts("Nodes"))
-                .addAllAllowed(in.texts("Allowed"))
+                .setSubject(in.subject())
+                .setRole(RoleJson.read(in.role()))
+                .addAllStacks(in.stacks())
+                .addAllLabels(in.labels())
+                .addAllNodes(in.nodes())
+                .addAllAllowed(in.allowed())
                 .build();
     }
 
-    private Reply check(Call call) {
-        JsonIn in = call.json();
+    private AccessDecision check(AccessCheckRequest in) {
         ApiCaller caller = ApiCaller.newBuilder()
-                .setName(in.text("Name"))
-                .addAllGroups(in.texts("Groups"))
+                .setName(in.name())
+                .addAllGroups(in.groups())
                 .build();
-        AccessCheck.Decision answer =
-                new AccessCheck(clusterProvider.cluster().read(), caller, in.texts("Words")).decide();
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("Allowed", answer.denialReason() == null);
-            out.text("Reason", answer.denialReason() == null ? "" : answer.denialReason());
-            AccessRule rule = answer.rule();
-            if (rule != null) {
-                out.object("Rule", part -> write(part, rule));
-            }
-        }));
+        AccessCheck.Decision answer = new AccessCheck(clusterProvider.cluster().read(), caller, in.words()).decide();
+        AccessRule rule = answer.rule();
+        return new AccessDecision(
+                answer.denialReason() == null,
+                Objects.requireNonNullElse(answer.denialReason(), ""),
+                rule == null ? null : describe(rule));
     }
 }

@@ -7,10 +7,22 @@ import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
-import io.skep.api.login.DashboardEndpoints;
-import io.skep.api.login.UserEndpoints;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.access.AccessChange;
+import io.skep.apitypes.access.AccessRoutes;
+import io.skep.apitypes.access.AuditEntries;
+import io.skep.apitypes.access.CertificateRevocation;
+import io.skep.apitypes.access.RoleGrant;
+import io.skep.apitypes.dashboard.DashboardRoutes;
+import io.skep.apitypes.dashboard.DashboardSettings;
+import io.skep.apitypes.dashboard.InvitationRequest;
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.json.JsonMismatchException;
+import io.skep.apitypes.log.LogRoutes;
+import io.skep.apitypes.user.NewUser;
+import io.skep.apitypes.user.UserRoutes;
 import io.skep.common.ControlCharacters;
-import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -26,9 +38,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,11 +62,11 @@ public final class AuditLog {
     private static final int RULE_LENGTH_MAX = 32 << 10;
 
     /** The route that changes the rules. */
-    private static final String ACCESS_CHANGE = "POST /skep/access";
+    private static final String ACCESS_CHANGE = AccessRoutes.CHANGE.name();
 
     /** Routes that change nothing, regardless of their HTTP method and required permission. */
     private static final Set<String> READ_ONLY_ROUTES = Set.of(
-            "POST /skep/access/check",
+            AccessRoutes.CHECK.name(),
             "POST /skep/stacks/check",
             "POST /skep/files/missing",
             "POST /containers/{id}/wait",
@@ -92,7 +105,8 @@ public final class AuditLog {
     /** Returns whether a route changes who has access. */
     static boolean changesAccess(String route) {
         return route.equals(ACCESS_CHANGE)
-                || ((route.contains(" " + DashboardEndpoints.PATH) || route.contains(" " + UserEndpoints.PATH))
+                || ((route.contains(" " + DashboardRoutes.STATUS.pattern())
+                                || route.contains(" " + UserRoutes.LIST.pattern()))
                         && isAudited(route));
     }
 
@@ -104,7 +118,7 @@ public final class AuditLog {
         boolean reads = route.startsWith("GET ") || route.startsWith("HEAD ");
         return !READ_ONLY_ROUTES.contains(route)
                 && (!reads
-                        || route.equals("GET /skep/logs/{names}")
+                        || route.equals(LogRoutes.SEARCH.name())
                         || RoutePermissions.required(route) == RoutePermissions.Permission.EXEC);
     }
 
@@ -121,7 +135,7 @@ public final class AuditLog {
         }
         try {
             return body.length == 0 ? "" : describeTarget(match.route(), JsonIn.parse(body));
-        } catch (ApiException e) {
+        } catch (ApiException | JsonMismatchException e) {
             LOG.trace("audit: failed to parse request body", e);
             return "";
         }
@@ -145,20 +159,25 @@ public final class AuditLog {
     }
 
     /** Reads the body as its endpoint does, so that no spelling of a key hides a change from the log. */
-    private static String describeTarget(String route, JsonIn body) {
+    private static String describeTarget(String route, JsonIn body) throws JsonMismatchException {
         if (route.equals(ACCESS_CHANGE)) {
-            return bounded(accessChange(body), RULE_LENGTH_MAX);
+            return bounded(accessChange(read(AccessRoutes.CHANGE, body)), RULE_LENGTH_MAX);
         }
-        if (route.equals("POST " + DashboardEndpoints.PATH)) {
-            return bounded(body.text("Name")) + (body.flag("Public") ? " --public" : "");
+        if (route.equals(DashboardRoutes.ENABLE.name())) {
+            DashboardSettings settings = read(DashboardRoutes.ENABLE, body);
+            return bounded(settings.name()) + (settings.isPublic() ? " --public" : "");
         }
-        if (route.equals("POST " + UserEndpoints.PATH)) {
-            return bounded(
-                    "add " + body.text("User") + " --role " + body.text("Role") + scopeOptions(body), RULE_LENGTH_MAX);
+        if (route.equals(UserRoutes.ADD.name())) {
+            NewUser user = read(UserRoutes.ADD, body);
+            return userChange("add " + user.user(), user.role(), user.stacks(), user.allowed());
         }
-        if (route.equals("POST " + DashboardEndpoints.LOGINS)) {
-            String role = body.has("Role") ? body.text("Role") : "viewer";
-            return bounded("invite " + body.text("User") + " --role " + role + scopeOptions(body), RULE_LENGTH_MAX);
+        if (route.equals(DashboardRoutes.INVITE.name())) {
+            InvitationRequest user = read(DashboardRoutes.INVITE, body);
+            return userChange(
+                    "invite " + user.user(),
+                    Objects.requireNonNullElse(user.role(), "viewer"),
+                    user.stacks(),
+                    user.allowed());
         }
         if (route.equals("POST /skep/registry")) {
             return bounded(
@@ -170,34 +189,43 @@ public final class AuditLog {
         return bounded(body.text("Name"));
     }
 
-    /** Describes a change in the arguments of {@code skep access}. */
-    private static String accessChange(JsonIn body) {
-        if (body.has("Grant")) {
-            JsonIn rule = body.object("Grant");
-            return "grant " + rule.text("Subject") + " " + rule.text("Role") + scopeOptions(rule);
-        }
-        if (body.has("RevokeCertificate")) {
-            JsonIn certificate = body.object("RevokeCertificate");
-            return "revoke certificate " + certificate.text("Fingerprint") + " of " + certificate.text("Name");
-        }
-        if (body.has("Revoke")) {
-            return "revoke " + body.text("Revoke");
-        }
-        return body.has("Enabled") ? "enabled: " + body.flag("Enabled") : "";
+    private static <B> B read(ApiRoute<?, B, ?> route, JsonIn body) throws JsonMismatchException {
+        return route.request().read(new JsonView(body.fields()));
     }
 
-    private static String scopeOptions(JsonIn rule) {
-        StringBuilder text = new StringBuilder();
-        rule.texts("Stacks").forEach(each -> text.append(" --stack ").append(each));
-        rule.texts("Labels").forEach(each -> text.append(" --label ").append(each));
-        rule.texts("Nodes").forEach(each -> text.append(" --node ").append(each));
-        rule.texts("Allowed").forEach(each -> text.append(" --allow ").append(each));
-        return text.toString();
+    /** Describes a change in the arguments of {@code skep access}. */
+    private static String accessChange(AccessChange change) {
+        RoleGrant rule = change.grant();
+        if (rule != null) {
+            return "grant " + rule.subject() + " " + rule.role() + options("--stack", rule.stacks())
+                    + options("--label", rule.labels()) + options("--node", rule.nodes())
+                    + options("--allow", rule.allowed());
+        }
+        CertificateRevocation certificate = change.revokeCertificate();
+        if (certificate != null) {
+            return "revoke certificate " + certificate.fingerprint() + " of " + certificate.name();
+        }
+        if (change.revoke() != null) {
+            return "revoke " + change.revoke();
+        }
+        return change.enabled() == null ? "" : "enabled: " + change.enabled();
+    }
+
+    private static String userChange(String command, String role, List<String> stacks, List<String> allowed) {
+        return bounded(
+                command + " --role " + role + options("--stack", stacks) + options("--allow", allowed),
+                RULE_LENGTH_MAX);
+    }
+
+    private static String options(String option, List<String> values) {
+        return values.stream().map(value -> " " + option + " " + value).collect(Collectors.joining());
     }
 
     private static String name(ClusterState state, String route, String given) {
         try {
-            return switch (route.replace("/skep/services/", "/services/").split("/", 3)[1]) {
+            String[] segments = route.split("/", 4);
+            boolean skepService = segments[1].equals("skep") && segments[2].equals("services");
+            return switch (segments[skepService ? 2 : 1]) {
                 case "services" -> Kind.SERVICE.name(ObjectLookup.find(state, Kind.SERVICE, given));
                 case "secrets" -> Kind.SECRET.name(ObjectLookup.find(state, Kind.SECRET, given));
                 case "configs" -> Kind.CONFIG.name(ObjectLookup.find(state, Kind.CONFIG, given));
@@ -230,15 +258,14 @@ public final class AuditLog {
      */
     void add(@Nullable ApiCaller caller, String from, String route, String object, int status) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-        byte[] json = JsonOut.object(out -> {
-            out.text("time", now.toString());
-            out.text("user", caller == null ? "" : caller.getName());
-            out.texts("groups", caller == null ? List.of() : caller.getGroupsList());
-            out.text("from", caller == null ? "socket" : from);
-            out.text("action", route);
-            out.text("object", object);
-            out.number("status", status);
-        });
+        byte[] json = JsonOut.of(new AuditEntries.Entry(
+                now.toString(),
+                caller == null ? "" : caller.getName(),
+                caller == null ? List.of() : caller.getGroupsList(),
+                caller == null ? "socket" : from,
+                route,
+                object,
+                status));
         String line = ControlCharacters.escape(new String(json, StandardCharsets.UTF_8));
         copy.send(now, line);
         try {
@@ -253,12 +280,12 @@ public final class AuditLog {
     }
 
     /** Returns the last matching entries, oldest first. */
-    synchronized List<Map<?, ?>> tail(int count, Predicate<Map<?, ?>> wanted) throws IOException {
-        List<Map<?, ?>> found = new ArrayList<>();
+    synchronized List<AuditEntries.Entry> tail(int count, Predicate<AuditEntries.Entry> wanted) throws IOException {
+        List<AuditEntries.Entry> found = new ArrayList<>();
         for (RotatingLineFile lines : List.of(refusals, changes)) {
-            Deque<Map<?, ?>> last = new ArrayDeque<>();
+            Deque<AuditEntries.Entry> last = new ArrayDeque<>();
             lines.forEach(line -> {
-                Map<?, ?> entry = entry(line);
+                AuditEntries.Entry entry = entry(line);
                 if (entry != null && wanted.test(entry)) {
                     last.addLast(entry);
                     if (last.size() > count) {
@@ -272,18 +299,19 @@ public final class AuditLog {
         return found.subList(Math.max(0, found.size() - count), found.size());
     }
 
-    private static Instant time(Map<?, ?> entry) {
+    private static Instant time(AuditEntries.Entry entry) {
         try {
-            return Instant.parse(String.valueOf(entry.get("time")));
+            return Instant.parse(entry.time());
         } catch (DateTimeParseException _) {
             return Instant.EPOCH;
         }
     }
 
     /** Returns null for a line truncated by a power loss. */
-    private static @Nullable Map<?, ?> entry(String line) {
+    private static AuditEntries.@Nullable Entry entry(String line) {
         try {
-            return JsonTree.read(line.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> entry ? entry : null;
+            JsonView json = JsonView.read(line.getBytes(StandardCharsets.UTF_8));
+            return json.value() == null ? null : JsonDecoder.read(AuditEntries.Entry.class, json);
         } catch (IOException e) {
             return null;
         }

@@ -1,11 +1,10 @@
 package io.skep.api.auth;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
+import io.skep.apitypes.access.AccessRoutes;
+import io.skep.apitypes.access.OwnAccess;
 import io.skep.control.access.CallerPermissions;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
@@ -30,24 +29,20 @@ public final class OwnAccessEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/access/self", this::describe);
+        router.add(AccessRoutes.SELF, call -> describe(call.query().check()));
     }
 
-    private Reply describe(Call call) {
+    private OwnAccess describe(String command) {
         ClusterState state = clusterProvider.cluster().read();
         Role role = caller == null
                 ? Role.ADMIN
                 : CallerPermissions.of(CallerPermissions.access(state), caller).highestRole();
-        String command = call.query("check");
-        String reason = command.isEmpty() ? null : denialReason(state, command);
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Name", caller == null ? "" : caller.getName());
-            out.text("Role", EnumNames.lower(role));
-            if (!command.isEmpty()) {
-                out.flag("Allowed", reason == null);
-                out.text("Reason", reason == null ? "" : reason);
-            }
-        }));
+        String name = caller == null ? "" : caller.getName();
+        if (command.isEmpty()) {
+            return new OwnAccess(name, EnumNames.lower(role), null, null);
+        }
+        String reason = denialReason(state, command);
+        return new OwnAccess(name, EnumNames.lower(role), reason == null, reason == null ? "" : reason);
     }
 
     private @Nullable String denialReason(ClusterState state, String command) {

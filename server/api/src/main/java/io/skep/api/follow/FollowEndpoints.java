@@ -1,10 +1,16 @@
 package io.skep.api.follow;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.DryRunQuery;
+import io.skep.apitypes.None;
+import io.skep.apitypes.PutResult;
+import io.skep.apitypes.follow.ClusterRecipient;
+import io.skep.apitypes.follow.FollowRequest;
+import io.skep.apitypes.follow.FollowRoutes;
+import io.skep.apitypes.follow.FollowedStackDetails;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.Identifiers;
 import io.skep.control.follow.FollowedStacks;
@@ -19,11 +25,12 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 
 /** {@code /skep/followed-stacks} and {@code /skep/age-recipient}: deployment from git. A Skep extension. */
 public final class FollowEndpoints {
-    private static final String PATH = "/skep/followed-stacks";
 
     private final ClusterProvider asCaller;
     private final ClusterProvider unfiltered;
@@ -35,70 +42,65 @@ public final class FollowEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH, _ -> list());
-        router.add("GET", PATH + "/{name}", this::inspect);
-        router.add("PUT", PATH + "/{name}", this::follow);
-        router.add("DELETE", PATH + "/{name}", call -> execute(change(call).setUnfollow(true), 204));
+        router.add(FollowRoutes.LIST, _ -> list());
+        router.add(FollowRoutes.INSPECT, call -> inspect(call.path("name")));
+        router.add(FollowRoutes.FOLLOW, this::follow);
+        router.add(FollowRoutes.UNFOLLOW, call -> execute(change(call).setUnfollow(true)));
         router.add(
-                "POST",
-                PATH + "/{name}/sync",
-                call -> execute(
-                        change(call)
-                                .setSync(UpdateFollowedStacks.Sync.newBuilder()
-                                        .setForce(call.strictFlag("force"))
-                                        .setResume(true)),
-                        202));
-        router.add("POST", "/skep/age-recipient", _ -> recipient());
+                FollowRoutes.SYNC,
+                call -> execute(change(call)
+                        .setSync(UpdateFollowedStacks.Sync.newBuilder()
+                                .setForce(call.strictQuery().force())
+                                .setResume(true))));
+        router.add(FollowRoutes.AGE_RECIPIENT, _ -> recipient());
     }
 
-    private Reply list() {
+    private List<FollowedStackDetails> list() {
         Collection<FollowedStack> stacks =
                 asCaller.cluster().read().followedStacks().values();
         ClusterState state = unfiltered.cluster().localState();
-        return Reply.json(JsonOut.array(
-                stacks.stream()
-                        .sorted(Comparator.comparing(FollowedStack::getId))
-                        .toList(),
-                (out, stack) -> FollowedStackJson.write(out, state, stack, false)));
+        return stacks.stream()
+                .sorted(Comparator.comparing(FollowedStack::getId))
+                .map(stack -> FollowedStackJson.describe(state, stack, false))
+                .toList();
     }
 
-    private Reply inspect(Call call) {
-        FollowedStack stack = FollowedStacks.require(asCaller.cluster().read(), call.path("name"));
-        return Reply.json(JsonOut.object(
-                out -> FollowedStackJson.write(out, unfiltered.cluster().localState(), stack, true)));
+    private FollowedStackDetails inspect(String name) {
+        FollowedStack stack = FollowedStacks.require(asCaller.cluster().read(), name);
+        return FollowedStackJson.describe(unfiltered.cluster().localState(), stack, true);
     }
 
-    private Reply follow(Call call) {
+    private PutResult follow(TypedCall<DryRunQuery, FollowRequest, PutResult> call) {
         Command command = Command.newBuilder()
                 .setRequestId(UUID.randomUUID().toString())
                 .setUpdateFollowedStacks(change(call)
                         .setFollow(UpdateFollowedStacks.Follow.newBuilder()
-                                .setSettings(FollowedStackJson.read(call.json()))
+                                .setSettings(FollowedStackJson.read(call.body()))
                                 .setWebhookToken(Identifiers.next(new SecureRandom()))))
                 .build();
         ClusterAccess cluster = asCaller.cluster();
         CommandResult result =
-                call.strictFlag("dryRun") ? cluster.dryRun(cluster.now()).execute(command) : cluster.execute(command);
-        return Reply.json(JsonOut.object(out -> out.text("Change", result.getId())));
+                call.strictQuery().dryRun() ? cluster.dryRun(cluster.now()).execute(command) : cluster.execute(command);
+        return new PutResult(Objects.requireNonNull(JsonEnums.find(PutResult.Change.class, result.getId())));
     }
 
-    private static UpdateFollowedStacks.Builder change(Call call) {
+    private static UpdateFollowedStacks.Builder change(TypedCall<?, ?, ?> call) {
         return UpdateFollowedStacks.newBuilder().setStack(call.path("name"));
     }
 
-    private Reply execute(UpdateFollowedStacks.Builder change, int status) {
+    private None execute(UpdateFollowedStacks.Builder change) {
         asCaller.execute(command -> command.setUpdateFollowedStacks(change));
-        return Reply.empty(status);
+        return None.NONE;
     }
 
-    private Reply recipient() throws IOException {
+    private ClusterRecipient recipient() throws IOException {
         if (ageIdentity().isEmpty()) {
             unfiltered.execute(command -> command.setUpdateFollowedStacks(UpdateFollowedStacks.newBuilder()
                     .setCreateAgeIdentity(AgePrivateKey.generate().fileText())));
         }
         String recipient =
                 AgePrivateKey.parseFile(ageIdentity()).getFirst().publicKey().text();
-        return Reply.json(JsonOut.object(out -> out.text("Recipient", recipient)));
+        return new ClusterRecipient(recipient);
     }
 
     private String ageIdentity() {

@@ -1,7 +1,10 @@
 package io.skep.api.follow;
 
-import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
+import io.skep.apitypes.follow.FollowRequest;
+import io.skep.apitypes.follow.FollowedStackDetails;
+import io.skep.apitypes.follow.FollowedStackDetails.DeploymentState;
+import io.skep.common.Times;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.follow.FollowStatus;
 import io.skep.control.follow.FollowedStacks;
@@ -13,7 +16,6 @@ import io.skep.wire.FollowedStack;
 import io.skep.wire.GitDeployment;
 import io.skep.wire.GitSource;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -21,72 +23,92 @@ import java.util.TreeMap;
 final class FollowedStackJson {
     private FollowedStackJson() {}
 
-    static FollowSettings read(JsonIn in) {
+    static FollowSettings read(FollowRequest in) {
         return FollowSettings.newBuilder()
                 .setSource(GitSource.newBuilder()
-                        .setUrl(in.text("URL"))
-                        .setBranch(in.text("Branch"))
-                        .setUsername(in.text("Username"))
-                        .setToken(in.text("Token").strip())
-                        .setAllowHttpToken(in.flag("AllowHTTPToken"))
-                        .setCaCertificate(in.text("CACert"))
-                        .setSshKey(in.text("SSHKey"))
-                        .setSshKnownHosts(in.text("SSHKnownHosts")))
-                .setPath(in.text("Path"))
-                .addAllComposeFiles(in.texts("ComposeFiles"))
-                .setIntervalSeconds(in.number32("IntervalSeconds"))
-                .setTimeoutSeconds(in.number32("TimeoutSeconds"))
-                .setNoSafe(in.flag("NoSafe"))
-                .setEnvFile(in.text("EnvFile"))
-                .putAllRegistryLogins(in.map("RegistryLogins"))
+                        .setUrl(in.url())
+                        .setBranch(in.branch())
+                        .setUsername(in.username())
+                        .setToken(in.token().strip())
+                        .setAllowHttpToken(in.allowHttpToken())
+                        .setCaCertificate(in.caCert())
+                        .setSshKey(in.sshKey())
+                        .setSshKnownHosts(in.sshKnownHosts()))
+                .setPath(in.path())
+                .addAllComposeFiles(in.composeFiles())
+                .setIntervalSeconds(in.intervalSeconds())
+                .setTimeoutSeconds(in.timeoutSeconds())
+                .setNoSafe(in.noSafe())
+                .setEnvFile(in.envFile())
+                .putAllRegistryLogins(in.registryLogins())
                 .build();
     }
 
-    /** Writes a stack as the caller sees it. The state is unfiltered. */
-    static void write(JsonOut out, ClusterState state, FollowedStack stack, boolean withLogs) {
+    /** Describes a stack as the caller sees it. The state is unfiltered. */
+    static FollowedStackDetails describe(ClusterState state, FollowedStack stack, boolean withLogs) {
         FollowSettings settings = stack.getSettings();
         FollowStatus status = FollowStatus.of(state, stack);
         ApiCaller owner = FollowedStacks.owner(stack);
-        out.text("Name", stack.getId());
-        out.text("URL", settings.getSource().getUrl());
-        out.text("Branch", settings.getSource().getBranch());
-        out.text("Path", settings.getPath());
-        out.texts("ComposeFiles", settings.getComposeFilesList());
-        out.number("IntervalSeconds", settings.getIntervalSeconds());
-        out.number("TimeoutSeconds", settings.getTimeoutSeconds());
-        out.flag("NoSafe", settings.getNoSafe());
-        out.flag("AllowHTTPToken", settings.getSource().getAllowHttpToken());
-        out.text(
-                "Owner",
+        return new FollowedStackDetails(
+                stack.getId(),
+                settings.getSource().getUrl(),
+                settings.getSource().getBranch(),
+                settings.getPath(),
+                settings.getComposeFilesList(),
+                settings.getIntervalSeconds(),
+                settings.getTimeoutSeconds(),
+                settings.getNoSafe(),
+                settings.getSource().getAllowHttpToken(),
                 owner == null
                         ? "local administrator"
                         : CallerPermissions.of(CallerPermissions.access(state), owner)
-                                .callerName());
-        out.texts("Credentials", credentials(settings));
-        out.text("State", status.phase().name().toLowerCase(Locale.ROOT));
-        out.text("Error", status.error());
-        out.text("HeadCommit", stack.getHead());
-        out.text("AppliedCommit", stack.getAppliedCommit());
-        out.texts("Drift", StackDrift.of(state, stack));
-        out.text("WebhookPath", stack.getWebhookToken().isEmpty() ? "" : WebhookEndpoint.path(stack.getWebhookToken()));
-        out.array("Deployments", stack.getDeploymentsList(), (item, deployment) -> write(item, deployment, withLogs));
+                                .callerName(),
+                credentials(settings),
+                stateOf(status),
+                status.error(),
+                stack.getHead(),
+                stack.getAppliedCommit(),
+                StackDrift.of(state, stack),
+                stack.getWebhookToken().isEmpty() ? "" : WebhookEndpoint.path(stack.getWebhookToken()),
+                stack.getDeploymentsList().stream()
+                        .map(deployment -> describe(deployment, withLogs))
+                        .toList());
     }
 
-    private static void write(JsonOut out, GitDeployment deployment, boolean withLog) {
-        out.number("Number", deployment.getNumber());
-        out.text("Commit", deployment.getCommit());
-        out.text("Subject", deployment.getSubject());
-        out.text(
-                "State",
-                deployment.getAwaitsOwner()
-                        ? "waiting"
-                        : deployment.getState().name().toLowerCase(Locale.ROOT));
-        out.time("StartedAt", deployment.getStartedAt());
-        out.text("FinishedAt", deployment.hasFinishedAt() ? JsonOut.timeText(deployment.getFinishedAt()) : "");
-        out.text("Error", deployment.getError());
-        if (withLog) {
-            out.text("Log", deployment.getLog());
-        }
+    private static FollowedStackDetails.Deployment describe(GitDeployment deployment, boolean withLog) {
+        return new FollowedStackDetails.Deployment(
+                deployment.getNumber(),
+                deployment.getCommit(),
+                deployment.getSubject(),
+                deployment.getAwaitsOwner() ? DeploymentState.WAITING : stateOf(deployment),
+                Times.of(deployment.getStartedAt()),
+                deployment.hasFinishedAt() ? JsonOut.timeText(deployment.getFinishedAt()) : "",
+                deployment.getError(),
+                withLog ? deployment.getLog() : null);
+    }
+
+    private static FollowedStackDetails.State stateOf(FollowStatus status) {
+        return switch (status.phase()) {
+            case CHECKING -> FollowedStackDetails.State.CHECKING;
+            case DEPLOYING -> FollowedStackDetails.State.DEPLOYING;
+            case DEPLOYED -> FollowedStackDetails.State.DEPLOYED;
+            case FAILED -> FollowedStackDetails.State.FAILED;
+            case UNREACHABLE -> FollowedStackDetails.State.UNREACHABLE;
+            case WAITING -> FollowedStackDetails.State.WAITING;
+            case PAUSED -> FollowedStackDetails.State.PAUSED;
+            case SUSPENDED -> FollowedStackDetails.State.SUSPENDED;
+        };
+    }
+
+    private static DeploymentState stateOf(GitDeployment deployment) {
+        return switch (deployment.getState()) {
+            case PENDING -> DeploymentState.PENDING;
+            case RUNNING -> DeploymentState.RUNNING;
+            case SUCCEEDED -> DeploymentState.SUCCEEDED;
+            case FAILED -> DeploymentState.FAILED;
+            case CANCELLED -> DeploymentState.CANCELLED;
+            case UNRECOGNIZED -> DeploymentState.UNKNOWN;
+        };
     }
 
     private static List<String> credentials(FollowSettings settings) {

@@ -3,13 +3,17 @@ package io.skep.api.login;
 import com.google.protobuf.Duration;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.RoleJson;
+import io.skep.apitypes.None;
+import io.skep.apitypes.dashboard.DashboardRoutes;
+import io.skep.apitypes.dashboard.DashboardSettings;
+import io.skep.apitypes.dashboard.DashboardStatus;
+import io.skep.apitypes.dashboard.InvitationLink;
+import io.skep.apitypes.dashboard.InvitationRequest;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.PinnedCertificate;
+import io.skep.common.Times;
 import io.skep.control.certificate.PrivateRoot;
 import io.skep.control.login.DashboardLogins;
 import io.skep.control.login.DashboardSite;
@@ -24,11 +28,11 @@ import io.skep.wire.UpdateDashboardLogins;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** {@code /skep/dashboard}: enables the dashboard behind the proxy, and manages its logins. A Skep extension. */
 public final class DashboardEndpoints {
-    public static final String PATH = "/skep/dashboard";
-    public static final String LOGINS = PATH + "/logins";
 
     private static final Duration INVITATION_LIFETIME =
             Duration.newBuilder().setSeconds(3600).build();
@@ -42,14 +46,14 @@ public final class DashboardEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH, _ -> status());
-        router.add("POST", PATH, call -> enable(call.json()));
-        router.add("DELETE", PATH, _ -> disable());
-        router.add("POST", LOGINS, call -> invite(call.json()));
-        router.add("DELETE", LOGINS + "/{name}", call -> revoke(call.path("name")));
+        router.add(DashboardRoutes.STATUS, _ -> status());
+        router.add(DashboardRoutes.ENABLE, call -> enable(call.body()));
+        router.add(DashboardRoutes.DISABLE, _ -> disable());
+        router.add(DashboardRoutes.INVITE, call -> invite(call.body()));
+        router.add(DashboardRoutes.REVOKE, call -> revoke(call.path("name")));
     }
 
-    private Reply status() {
+    private DashboardStatus status() {
         ClusterAccess cluster = clusterProvider.cluster();
         ClusterState state = cluster.read();
         Instant now = cluster.now();
@@ -58,37 +62,33 @@ public final class DashboardEndpoints {
                 .filter(login -> !login.hasAppToken())
                 .sorted(Comparator.comparing(DashboardLogin::getUser))
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.text("URL", site == null ? "" : site.origin());
-            out.flag("Public", RouteTable.settings(state).getDashboardPublic());
-            out.array("Logins", logins, (item, login) -> write(item, login, now));
-        }));
+        return new DashboardStatus(
+                site == null ? "" : site.origin(),
+                RouteTable.settings(state).getDashboardPublic(),
+                logins.stream().map(login -> describe(login, now)).toList());
     }
 
-    private static void write(JsonOut out, DashboardLogin login, Instant now) {
-        out.text("ID", login.getId());
-        out.text("User", login.getUser());
-        out.text("Role", DashboardLogins.roleName(login));
-        out.texts("Stacks", login.getStacksList());
-        out.texts("Allowed", login.getAllowedList());
-        if (login.hasPasskey()) {
-            out.time("LastLoginAt", login.getLastLoginAt());
-        } else {
-            out.time("InvitationExpiresAt", login.getInvitation().getExpiresAt());
-        }
-        out.array(
-                "Sessions",
-                DashboardLogins.sessions(login, now),
-                (item, session) -> item.time("ExpiresAt", session.getExpiresAt()));
+    private static DashboardStatus.Login describe(DashboardLogin login, Instant now) {
+        return new DashboardStatus.Login(
+                login.getId(),
+                login.getUser(),
+                DashboardLogins.roleName(login),
+                login.getStacksList(),
+                login.getAllowedList(),
+                login.hasPasskey() ? Times.of(login.getLastLoginAt()) : null,
+                login.hasPasskey() ? null : Times.of(login.getInvitation().getExpiresAt()),
+                DashboardLogins.sessions(login, now).stream()
+                        .map(session -> new DashboardStatus.Session(Times.of(session.getExpiresAt())))
+                        .toList());
     }
 
-    private Reply enable(JsonIn in) throws CredentialException {
+    private DashboardStatus enable(DashboardSettings in) throws CredentialException {
         PinnedCertificate server = PinnedCertificate.create("skep dashboard");
         PinnedCertificate client = PinnedCertificate.create("skep proxy");
         execute(UpdateDashboardLogins.newBuilder()
                 .setEnable(UpdateDashboardLogins.Enable.newBuilder()
-                        .setHost(in.text("Name"))
-                        .setPublic(in.flag("Public"))
+                        .setHost(in.name())
+                        .setPublic(in.isPublic())
                         .setKeys(DashboardKeys.newBuilder()
                                 .setServerCertificatePem(server.certificatePem())
                                 .setServerKeyPem(server.keyPem())
@@ -97,12 +97,12 @@ public final class DashboardEndpoints {
         return status();
     }
 
-    private Reply disable() {
+    private None disable() {
         execute(UpdateDashboardLogins.newBuilder().setDisable(UpdateDashboardLogins.Disable.getDefaultInstance()));
-        return Reply.json(JsonOut.object(_ -> {}));
+        return None.NONE;
     }
 
-    private Reply invite(JsonIn in) {
+    private InvitationLink invite(InvitationRequest in) {
         ClusterState state = clusterProvider.cluster().read();
         DashboardSite site = DashboardSite.of(state);
         if (site == null) {
@@ -110,35 +110,42 @@ public final class DashboardEndpoints {
                     409, "the dashboard has no address; run \"skep proxy up\" and \"skep dashboard up NAME\" first");
         }
         String token = LoginTokens.next();
-        Role role = in.has("Role") ? RoleJson.readWithGuest(in.text("Role")) : Role.VIEWER;
-        Duration lifetime = in.has("InvitationLifetime") ? in.duration("InvitationLifetime") : INVITATION_LIFETIME;
+        Role role = in.role() != null ? RoleJson.readWithGuest(in.role()) : Role.VIEWER;
+        Duration lifetime = lifetime(in.invitationLifetime(), INVITATION_LIFETIME);
         DashboardLogin login = DashboardLogin.newBuilder()
                 .setId(LoginTokens.nextLoginId())
-                .setUser(in.text("User"))
+                .setUser(in.user())
                 .setRole(role.getNumber())
-                .addAllStacks(in.texts("Stacks"))
-                .addAllAllowed(in.texts("Allowed"))
-                .setSessionLifetime(in.has("SessionLifetime") ? in.duration("SessionLifetime") : SESSION_LIFETIME)
+                .addAllStacks(in.stacks())
+                .addAllAllowed(in.allowed())
+                .setSessionLifetime(lifetime(in.sessionLifetime(), SESSION_LIFETIME))
                 .setInvitation(DashboardToken.newBuilder().setHash(LoginTokens.hash(site, token)))
                 .build();
         execute(UpdateDashboardLogins.newBuilder()
                 .setInvite(UpdateDashboardLogins.Invite.newBuilder()
                         .setLogin(login)
                         .setLifetime(lifetime)));
-        return Reply.json(201, JsonOut.object(out -> {
-            out.text("ID", login.getId());
-            // Browsers do not send a fragment, so the token reaches no log and no link preview.
-            out.text("URL", site.origin() + "/login.html#invitation=" + token);
-            PrivateRoot.forHost(state, site.host()).ifPresent(root -> {
-                out.text("RootURL", root.pageUrl());
-                out.text("RootFingerprint", root.fingerprint());
-            });
-        }));
+        Optional<PrivateRoot> root = PrivateRoot.forHost(state, site.host());
+        return new InvitationLink(
+                login.getId(),
+                // Browsers do not send a fragment, so the token reaches no log and no link preview.
+                site.origin() + "/login.html#invitation=" + token,
+                root.map(PrivateRoot::pageUrl).orElse(""),
+                root.map(PrivateRoot::fingerprint).orElse(""));
     }
 
-    private Reply revoke(String name) {
+    private static Duration lifetime(@Nullable Long nanos, Duration byDefault) {
+        return nanos == null
+                ? byDefault
+                : Duration.newBuilder()
+                        .setSeconds(nanos / 1_000_000_000L)
+                        .setNanos((int) (nanos % 1_000_000_000L))
+                        .build();
+    }
+
+    private None revoke(String name) {
         execute(UpdateDashboardLogins.newBuilder().setRevoke(name));
-        return Reply.json(JsonOut.object(_ -> {}));
+        return None.NONE;
     }
 
     private void execute(UpdateDashboardLogins.Builder change) {

@@ -1,13 +1,13 @@
 package io.skep.api.login;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.json.EnumNames;
 import io.skep.api.json.RoleJson;
+import io.skep.apitypes.None;
+import io.skep.apitypes.user.CredentialSummary;
+import io.skep.apitypes.user.IssuedToken;
+import io.skep.apitypes.user.NewUser;
+import io.skep.apitypes.user.UserRoutes;
 import io.skep.control.login.UserCredential;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
@@ -16,11 +16,11 @@ import io.skep.wire.AppToken;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UpdateDashboardLogins;
+import java.util.List;
 import java.util.Locale;
 
 /** {@code /skep/users}: people, with their certificates, passkeys and tokens. A Skep extension. */
 public final class UserEndpoints {
-    public static final String PATH = "/skep/users";
 
     private final ClusterProvider clusterProvider;
 
@@ -29,40 +29,41 @@ public final class UserEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH, _ -> list());
-        router.add("POST", PATH, call -> add(call.json()));
-        router.add("POST", PATH + "/{name}/tokens", this::addToken);
-        router.add(
-                "DELETE",
-                PATH + "/{name}",
-                call -> change(UpdateAccess.newBuilder().setRemoveUser(call.path("name"))));
+        router.add(UserRoutes.LIST, _ -> list());
+        router.add(UserRoutes.ADD, call -> add(call.body()));
+        router.add(UserRoutes.ADD_TOKEN, call -> addToken(call.path("name"), call.body()));
+        router.add(UserRoutes.REMOVE, call -> change(UpdateAccess.newBuilder().setRemoveUser(call.path("name"))));
     }
 
-    private Reply list() {
+    private List<CredentialSummary> list() {
         ClusterAccess cluster = clusterProvider.cluster();
-        return Reply.json(JsonOut.array(UserCredential.all(cluster.read(), cluster.now()), (out, credential) -> {
-            out.text("ID", credential.id());
-            out.text("User", credential.user());
-            out.text("Type", EnumNames.lower(credential.type()));
-            out.texts("Roles", credential.roles());
-            out.texts("Scope", credential.scope());
-        }));
+        return UserCredential.all(cluster.read(), cluster.now()).stream()
+                .map(each -> new CredentialSummary(each.id(), each.user(), typeOf(each), each.roles(), each.scope()))
+                .toList();
     }
 
-    private Reply add(JsonIn in) {
+    private static CredentialSummary.Type typeOf(UserCredential credential) {
+        return switch (credential.type()) {
+            case CERTIFICATE -> CredentialSummary.Type.CERTIFICATE;
+            case PASSKEY -> CredentialSummary.Type.PASSKEY;
+            case INVITATION -> CredentialSummary.Type.INVITATION;
+            case TOKEN -> CredentialSummary.Type.TOKEN;
+        };
+    }
+
+    private None add(NewUser in) {
         return change(UpdateAccess.newBuilder()
                 .setAddUser(UpdateAccess.AddUser.newBuilder()
-                        .setFingerprint(in.text("Fingerprint"))
+                        .setFingerprint(in.fingerprint())
                         .setRule(AccessRule.newBuilder()
-                                .setSubject(in.text("User"))
-                                .setRole(RoleJson.read(in.text("Role")))
-                                .addAllStacks(in.texts("Stacks"))
-                                .addAllAllowed(in.texts("Allowed")))));
+                                .setSubject(in.user())
+                                .setRole(RoleJson.read(in.role()))
+                                .addAllStacks(in.stacks())
+                                .addAllAllowed(in.allowed()))));
     }
 
-    private Reply addToken(Call call) {
-        String user = call.path("name");
-        String host = call.json().text("Host").toLowerCase(Locale.ROOT);
+    private IssuedToken addToken(String user, IssuedToken.Request request) {
+        String host = request.host().toLowerCase(Locale.ROOT);
         var _ = AppHandoff.routeFor(RouteTable.of(clusterProvider.cluster().read()), host, user);
         String token = LoginTokens.next();
         DashboardLogin login = DashboardLogin.newBuilder()
@@ -72,14 +73,11 @@ public final class UserEndpoints {
                 .build();
         clusterProvider.execute(command -> command.setUpdateDashboardLogins(
                 UpdateDashboardLogins.newBuilder().setAddToken(login)));
-        return Reply.json(201, JsonOut.object(out -> {
-            out.text("ID", login.getId());
-            out.text("Token", token);
-        }));
+        return new IssuedToken(login.getId(), token);
     }
 
-    private Reply change(UpdateAccess.Builder change) {
+    private None change(UpdateAccess.Builder change) {
         clusterProvider.execute(command -> command.setUpdateAccess(change));
-        return Reply.json(JsonOut.object(_ -> {}));
+        return None.NONE;
     }
 }

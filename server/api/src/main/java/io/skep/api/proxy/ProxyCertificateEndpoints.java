@@ -1,10 +1,11 @@
 package io.skep.api.proxy;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.proxy.AcmeOptions;
+import io.skep.apitypes.proxy.AcmeStatus;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.proxy.ProxyRootCertificate;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -22,7 +23,6 @@ import java.util.Objects;
 
 /** The endpoints of the proxy's certificates. None returns a private key. */
 public final class ProxyCertificateEndpoints {
-    private static final String ACME_PATH = "/skep/proxy/acme";
 
     /** The leader creates the CA shortly after the proxy starts. */
     private static final Duration CA_TIMEOUT = Duration.ofSeconds(20);
@@ -37,24 +37,21 @@ public final class ProxyCertificateEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/proxy/ca", _ -> root());
-        router.add("GET", ACME_PATH, _ -> settings());
+        router.add(HttpsProxyRoutes.CA, _ -> root());
+        router.add(HttpsProxyRoutes.ACME, _ -> settings());
         router.add(
-                "POST",
-                ACME_PATH,
-                call -> update(UpdateProxyCertificates.newBuilder().setSetAcme(read(call.json()))));
+                HttpsProxyRoutes.SET_ACME,
+                call -> update(UpdateProxyCertificates.newBuilder().setSetAcme(read(call.body()))));
         router.add(
-                "DELETE",
-                ACME_PATH,
+                HttpsProxyRoutes.UNSET_ACME,
                 _ -> update(UpdateProxyCertificates.newBuilder().setUnsetAcme(true)));
         router.add(
-                "POST",
-                "/skep/proxy/retry",
+                HttpsProxyRoutes.RETRY,
                 call -> update(UpdateProxyCertificates.newBuilder()
-                        .setRetry(call.json().text("Name"))));
+                        .setRetry(call.body().name())));
     }
 
-    private Reply root() throws InterruptedException {
+    private ProxyRootCertificate root() throws InterruptedException {
         // On a worker, the provider throws the usual error.
         ClusterAccess cluster = Objects.requireNonNullElseGet(node.cluster(), clusterProvider::cluster);
         ProxySettings proxy = RouteTable.settings(cluster.read());
@@ -68,46 +65,43 @@ public final class ProxyCertificateEndpoints {
                         : new CommandException(
                                 Code.NOT_FOUND,
                                 "the cluster has no private CA; create it with \"skep proxy up --lan-domain DOMAIN\""));
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Domain", authority.getDomain());
-            out.text("Certificate", authority.getCertificate().toStringUtf8());
-        }));
+        return new ProxyRootCertificate(
+                authority.getDomain(), authority.getCertificate().toStringUtf8());
     }
 
-    private Reply update(UpdateProxyCertificates.Builder change) {
+    private AcmeStatus update(UpdateProxyCertificates.Builder change) {
         clusterProvider.execute(command -> command.setUpdateProxyCertificates(change));
         return settings();
     }
 
-    private static AcmeSettings read(JsonIn in) {
+    private static AcmeSettings read(AcmeOptions in) {
         return AcmeSettings.newBuilder()
-                .setEmail(in.text("Email"))
-                .setDirectory(in.text("Directory"))
-                .setCaCertificate(in.text("CACertificate"))
-                .setDnsProvider(in.text("DNSProvider"))
-                .setDnsSecret(in.text("DNSSecret"))
-                .setDnsServer(in.text("DNSServer"))
-                .setDnsCommand(in.text("DNSCommand"))
-                .setDnsResolver(in.text("DNSResolver"))
-                .addAllWildcards(in.texts("Wildcards"))
+                .setEmail(in.email())
+                .setDirectory(in.directory())
+                .setCaCertificate(in.caCertificate())
+                .setDnsProvider(in.dnsProvider())
+                .setDnsSecret(in.dnsSecret())
+                .setDnsServer(in.dnsServer())
+                .setDnsCommand(in.dnsCommand())
+                .setDnsResolver(in.dnsResolver())
+                .addAllWildcards(in.wildcards())
                 .build();
     }
 
-    private Reply settings() {
+    private AcmeStatus settings() {
         ProxyIssuers issuers =
                 CertificateSources.issuers(clusterProvider.cluster().read());
         AcmeSettings acme = issuers.getAcme();
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("Enabled", issuers.hasAcme());
-            out.text("Email", acme.getEmail());
-            out.text("Directory", acme.getDirectory());
-            out.text("CACertificate", acme.getCaCertificate());
-            out.text("DNSProvider", acme.getDnsProvider());
-            out.text("DNSSecret", acme.getDnsSecret());
-            out.text("DNSServer", acme.getDnsServer());
-            out.text("DNSCommand", acme.getDnsCommand());
-            out.text("DNSResolver", acme.getDnsResolver());
-            out.texts("Wildcards", acme.getWildcardsList());
-        }));
+        return new AcmeStatus(
+                issuers.hasAcme(),
+                acme.getEmail(),
+                acme.getDirectory(),
+                acme.getCaCertificate(),
+                acme.getDnsProvider(),
+                acme.getDnsSecret(),
+                acme.getDnsServer(),
+                acme.getDnsCommand(),
+                acme.getDnsResolver(),
+                acme.getWildcardsList());
     }
 }

@@ -1,14 +1,13 @@
 package io.skep.api.proxy;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.StatusEntry;
-import io.skep.apitypes.json.JsonEncoder;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.proxy.ProxyChange;
+import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.common.NodeCondition;
 import io.skep.control.explain.CertificateFindings;
 import io.skep.control.explain.ClusterStatus;
@@ -33,7 +32,7 @@ import java.util.stream.Stream;
 
 /** {@code /skep/proxy}: the HTTPS proxy's settings and routes. A Skep extension. The status needs no quorum. */
 public final class ProxyEndpoints {
-    private static final String PATH = "/skep/proxy";
+
     private static final Set<String> CONDITIONS =
             Set.of(NodeCondition.Type.PROXY.id(), NodeCondition.Type.DASHBOARD.id());
 
@@ -61,52 +60,50 @@ public final class ProxyEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH, _ -> status());
-        router.add("POST", PATH, call -> update(read(call.json())));
-        router.add("DELETE", PATH, _ -> update(UpdateProxy.getDefaultInstance()));
+        router.add(HttpsProxyRoutes.STATUS, _ -> status());
+        router.add(HttpsProxyRoutes.ENABLE, call -> update(read(call.body())));
+        router.add(HttpsProxyRoutes.DISABLE, _ -> update(UpdateProxy.getDefaultInstance()));
         router.add(
-                "POST",
-                PATH + "/routes",
+                HttpsProxyRoutes.PUT_ROUTE,
                 call -> update(UpdateProxy.newBuilder()
                         .setOnlyRoutes(true)
-                        .addPutRoutes(RoutingJson.route(call.json()))
+                        .addPutRoutes(RoutingJson.route(call.body()))
                         .build()));
         router.add(
-                "DELETE",
-                PATH + "/routes",
+                HttpsProxyRoutes.REMOVE_ROUTE,
                 call -> update(UpdateProxy.newBuilder()
                         .setOnlyRoutes(true)
-                        .addRemoveRoutes(call.query("name"))
+                        .addRemoveRoutes(call.query().name())
                         .build()));
     }
 
-    private static UpdateProxy read(JsonIn in) {
-        UpdateProxy.Builder change = UpdateProxy.newBuilder().setEnabled(true).addAllAccept(in.texts("Accept"));
-        if (in.has("HTTPPort")) {
-            change.setHttpPort(in.number32("HTTPPort"));
+    private static UpdateProxy read(ProxyChange in) {
+        UpdateProxy.Builder change = UpdateProxy.newBuilder().setEnabled(true).addAllAccept(in.accept());
+        if (in.httpPort() != null) {
+            change.setHttpPort(in.httpPort());
         }
         RoutingJson.read(in, change);
-        if (in.has("HTTPSPort")) {
-            change.setHttpsPort(in.number32("HTTPSPort"));
+        if (in.httpsPort() != null) {
+            change.setHttpsPort(in.httpsPort());
         }
-        if (in.has("RequestLog")) {
-            change.setRequestLog(in.flag("RequestLog"));
+        if (in.requestLog() != null) {
+            change.setRequestLog(in.requestLog());
         }
-        if (in.has("LANDomain")) {
-            change.setLanDomain(in.text("LANDomain"));
+        if (in.lanDomain() != null) {
+            change.setLanDomain(in.lanDomain());
         }
-        if (in.has("LANSubnets")) {
-            change.setLanSubnets(UpdateProxy.Subnets.newBuilder().addAllSubnets(in.texts("LANSubnets")));
+        if (in.lanSubnets() != null) {
+            change.setLanSubnets(UpdateProxy.Subnets.newBuilder().addAllSubnets(in.lanSubnets()));
         }
         return change.build();
     }
 
-    private Reply update(UpdateProxy change) {
+    private ProxyDetails update(UpdateProxy change) {
         asCaller.execute(command -> command.setUpdateProxy(change));
         return status();
     }
 
-    private Reply status() {
+    private ProxyDetails status() {
         ClusterAccess cluster = unfiltered.cluster();
         ClusterState state = cluster.lastKnownState();
         ClusterState visible = authorizedView.apply(state);
@@ -126,23 +123,24 @@ public final class ProxyEndpoints {
                 .map(finding -> finding.withHints(hint -> callerHints.apply(state, hint)))
                 .sorted(Finding.ORDER)
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("Enabled", settings.getEnabled());
-            out.number("HTTPPort", settings.getHttpPort());
-            out.number("HTTPSPort", settings.getHttpsPort());
-            RoutingJson.write(out, settings);
-            out.text("LANDomain", settings.getLanDomain());
-            out.texts("LANSubnets", settings.getLanSubnetsList());
-            out.texts("SourceSubnets", status.sourceSubnets());
-            out.text("Dashboard", settings.getDashboardHost());
-            out.flag("DashboardPublic", settings.getDashboardPublic());
-            out.flagOrOmit("RequestLog", settings.getRequestLog());
-            out.texts("Nodes", nodes.stream().map(DisplayFormat::name).toList());
-            out.array("Routes", status.routes(), (item, route) -> write(item, status, route));
-            out.tree(
-                    "Findings",
-                    JsonEncoder.tree(findings.stream().map(StatusEntry::of).toList()));
-        }));
+        return new ProxyDetails(
+                settings.getEnabled(),
+                settings.getHttpPort(),
+                settings.getHttpsPort(),
+                settings.getOutsidePort(),
+                RoutingJson.describe(settings.getTunnel()),
+                settings.getExternalRoutesList().stream()
+                        .map(RoutingJson::describe)
+                        .toList(),
+                settings.getLanDomain(),
+                settings.getLanSubnetsList(),
+                status.sourceSubnets(),
+                settings.getDashboardHost(),
+                settings.getDashboardPublic(),
+                settings.getRequestLog(),
+                nodes.stream().map(DisplayFormat::name).toList(),
+                status.routes().stream().map(route -> describe(status, route)).toList(),
+                findings.stream().map(StatusEntry::of).toList());
     }
 
     private static Stream<Finding> conditions(Node node) {
@@ -151,20 +149,24 @@ public final class ProxyEndpoints {
                 .map(condition -> ClusterStatus.finding(FindingSubjects.of(node), condition));
     }
 
-    private static void write(JsonOut out, ProxyStatus status, ProxyRoute route) {
-        out.text("URL", status.url(route));
-        out.text("Host", route.getHost());
-        out.text("Path", route.getPath());
-        out.text("Access", route.getLanOnly() ? "lan" : "public");
-        out.flag("Dashboard", route.getDashboard());
-        out.text("ServiceID", route.getServiceId());
-        out.text("Service", route.getServiceName());
-        out.number("Port", route.getPort());
-        RoutingJson.write(out, route);
-        out.number("RunningTasks", status.runningTasks(route));
+    private static ProxyDetails.Route describe(ProxyStatus status, ProxyRoute route) {
         CertificateFindings.Report certificate = status.certificate(route);
-        out.text("Certificate", certificate.summary());
-        out.text("CertificateProblem", certificate.problem());
-        out.flag("CertificateRetryable", certificate.isRetryable());
+        return new ProxyDetails.Route(
+                status.url(route),
+                route.getHost(),
+                route.getPath(),
+                route.getLanOnly() ? ProxyDetails.Access.LAN : ProxyDetails.Access.PUBLIC,
+                route.getDashboard(),
+                route.getServiceId(),
+                route.getServiceName(),
+                route.getPort(),
+                route.getUrl(),
+                route.getOptions().getRedirect(),
+                RoutingJson.options(route.getOptions()),
+                status.runningTasks(route),
+                certificate.summary(),
+                certificate.problem(),
+                certificate.finding() == null ? null : certificate.finding().code(),
+                certificate.isRetryable());
     }
 }

@@ -1,11 +1,9 @@
 package io.skep.api.swarm;
 
-import static io.skep.api.swarm.RotationEndpoints.word;
-
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.address.AddressRoutes;
+import io.skep.apitypes.address.AddressStatus;
 import io.skep.apitypes.finding.Finding;
 import io.skep.control.command.FloatingAddressCommands;
 import io.skep.control.explain.FloatingAddressStatus;
@@ -16,10 +14,10 @@ import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.wire.SetFloatingAddress;
 import java.io.IOException;
+import java.util.Optional;
 
 /** {@code /skep/address}: the floating address. A Skep extension. The status needs no quorum. */
 public final class FloatingAddressEndpoints {
-    private static final String PATH = "/skep/address";
 
     private final ClusterProvider clusterProvider;
     private final SwarmNode node;
@@ -31,12 +29,12 @@ public final class FloatingAddressEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH, _ -> status());
-        router.add("POST", PATH, call -> set(call.json().text("Address")));
-        router.add("DELETE", PATH, _ -> store(""));
+        router.add(AddressRoutes.STATUS, _ -> status());
+        router.add(AddressRoutes.SET, call -> set(call.body().address()));
+        router.add(AddressRoutes.UNSET, _ -> store(""));
     }
 
-    private Reply set(String address) throws InterruptedException {
+    private AddressStatus set(String address) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         FloatingAddressCommands.validate(state, address);
         if (!address.equals(Lookups.requireCluster(state).getFloatingAddress())) {
@@ -49,30 +47,42 @@ public final class FloatingAddressEndpoints {
         return store(address);
     }
 
-    private Reply store(String address) {
+    private AddressStatus store(String address) {
         clusterProvider.execute(command ->
                 command.setSetFloatingAddress(SetFloatingAddress.newBuilder().setAddress(address)));
         return status();
     }
 
-    private Reply status() {
+    private AddressStatus status() {
         ClusterAccess cluster = clusterProvider.cluster();
         // Without a quorum, the state gives only the managers' names.
         ClusterState state =
                 QuorumStatus.of(cluster.members()).isAvailable() ? cluster.lastKnownState() : cluster.localState();
         FloatingAddressStatus status =
                 FloatingAddressStatus.of(state, cluster.members(), clusterProvider.nodeId(), node.floatingAddress());
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Address", status.address());
-            out.text("Holder", status.holder());
-            out.text("Problem", status.finding().map(Finding::message).orElse(""));
-            out.array("Managers", status.managers(), (item, manager) -> {
-                item.text("ID", manager.id());
-                item.text("Name", manager.name());
-                item.text("State", word(manager.state()));
-                item.text("Interface", manager.report().getInterfaceName());
-                item.text("Reason", manager.report().getProblem());
-            });
-        }));
+        Optional<Finding> problem = status.finding();
+        return new AddressStatus(
+                status.address(),
+                status.holder(),
+                problem.map(Finding::message).orElse(""),
+                problem.map(Finding::code).orElse(null),
+                status.managers().stream()
+                        .map(FloatingAddressEndpoints::describe)
+                        .toList());
+    }
+
+    private static AddressStatus.Manager describe(FloatingAddressStatus.Candidate manager) {
+        AddressStatus.State state = switch (manager.state()) {
+            case HOLDER -> AddressStatus.State.HOLDER;
+            case STANDBY -> AddressStatus.State.STANDBY;
+            case UNAVAILABLE -> AddressStatus.State.UNAVAILABLE;
+            case UNKNOWN -> AddressStatus.State.UNKNOWN;
+        };
+        return new AddressStatus.Manager(
+                manager.id(),
+                manager.name(),
+                state,
+                manager.report().getInterfaceName(),
+                manager.report().getProblem());
     }
 }

@@ -3,11 +3,19 @@ package io.skep.api.swarm;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
 import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.PutResult;
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.json.JsonMismatchException;
+import io.skep.apitypes.update.ImageCheckRequest;
+import io.skep.apitypes.update.ImageUpdateDefaults;
+import io.skep.apitypes.update.ImageUpdateListing;
+import io.skep.apitypes.update.ImageUpdateRoutes;
+import io.skep.apitypes.update.RequestedImageChecks;
+import io.skep.apitypes.update.StartedImageUpdate;
+import io.skep.apitypes.update.WatchedImage;
+import io.skep.common.JsonView;
 import io.skep.control.image.ImageUpdatePlan;
 import io.skep.control.image.ImageUpdatePolicy;
 import io.skep.control.image.UpdateOutlook;
@@ -20,7 +28,6 @@ import io.skep.wire.NewerRelease;
 import io.skep.wire.UpdateImageWatches.Install;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -37,54 +44,70 @@ public final class ImageUpdateEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/updates", _ -> list());
-        router.add("POST", "/skep/updates/check", this::check);
-        router.add("POST", "/skep/updates/{id}/run", this::run);
-        router.add("PUT", "/skep/updates/defaults", this::setDefaults);
+        router.add(ImageUpdateRoutes.LIST, _ -> list());
+        router.add(ImageUpdateRoutes.CHECK, call -> check(call.body()));
+        router.add(
+                ImageUpdateRoutes.RUN,
+                call -> run(call.path("id"), call.strictQuery().retry()));
+        router.add(
+                ImageUpdateRoutes.SET_DEFAULTS,
+                call -> setDefaults(call.raw().json(), call.strictQuery().dryRun()));
     }
 
-    private Reply list() {
+    private ImageUpdateListing list() throws JsonMismatchException {
         ClusterState visible = clusterProvider.cluster().read();
         ClusterState state = unfiltered.cluster().localState();
         List<WatchedService> services = WatchedService.all(state).stream()
                 .filter(each -> visible.services().get(each.id()) != null)
                 .toList();
         Instant now = clusterProvider.cluster().now();
-        return Reply.json(JsonOut.object(out -> {
-            out.map("Defaults", ImageUpdatePolicy.defaults(state));
-            out.array("Services", services, (each, watched) -> write(each, watched, UpdateOutlook.of(watched, now)));
-        }));
+        return new ImageUpdateListing(
+                JsonDecoder.read(ImageUpdateDefaults.class, new JsonView(ImageUpdatePolicy.defaults(state))),
+                services.stream()
+                        .map(watched -> describe(watched, UpdateOutlook.of(watched, now)))
+                        .toList());
     }
 
-    private static void write(JsonOut out, WatchedService watched, UpdateOutlook outlook) {
+    private static WatchedImage describe(WatchedService watched, UpdateOutlook outlook) {
         ImageUpdatePolicy policy = watched.policy();
-        out.text("ID", watched.id());
-        out.text("Name", watched.name());
-        out.text("Stack", watched.stack());
-        out.text("Policy", policy.mode());
-        out.text("Window", policy.window() == null ? "" : policy.window().text());
-        out.number("MinAgeSeconds", policy.minAge().toSeconds());
-        out.number("IntervalSeconds", policy.interval().toSeconds());
-        out.text("Owner", watched.watch().getOwner().getName());
-        out.text("Image", watched.image());
-        out.text("Available", outlook.image());
-        out.text(
-                "NewerRelease", watched.newerRelease().map(NewerRelease::getTag).orElse(""));
-        out.text("State", outlook.state().name().toLowerCase(Locale.ROOT));
-        out.text("Detail", outlook.detail());
-        if (outlook.at() != null) {
-            out.time("DueAt", ProtoTimes.timestamp(outlook.at()));
-        }
-        if (watched.watch().hasCheck()) {
-            out.time("CheckedAt", watched.watch().getCheck().getCheckedAt());
-        }
+        return new WatchedImage(
+                watched.id(),
+                watched.name(),
+                watched.stack(),
+                policy.mode(),
+                policy.window() == null ? "" : policy.window().text(),
+                policy.minAge().toSeconds(),
+                policy.interval().toSeconds(),
+                watched.watch().getOwner().getName(),
+                watched.image(),
+                outlook.image(),
+                watched.newerRelease().map(NewerRelease::getTag).orElse(""),
+                stateOf(outlook),
+                outlook.detail(),
+                outlook.waitCode(),
+                outlook.at(),
+                watched.watch().hasCheck()
+                        ? ProtoTimes.instant(watched.watch().getCheck().getCheckedAt())
+                        : null);
     }
 
-    private Reply check(Call call) {
+    private static WatchedImage.State stateOf(UpdateOutlook outlook) {
+        return switch (outlook.state()) {
+            case CHECKING -> WatchedImage.State.CHECKING;
+            case CURRENT -> WatchedImage.State.CURRENT;
+            case AVAILABLE -> WatchedImage.State.AVAILABLE;
+            case WAITING -> WatchedImage.State.WAITING;
+            case DUE -> WatchedImage.State.DUE;
+            case UPDATING -> WatchedImage.State.UPDATING;
+            case UNSUITABLE -> WatchedImage.State.UNSUITABLE;
+            case SKIPPED -> WatchedImage.State.SKIPPED;
+            case ERROR -> WatchedImage.State.ERROR;
+        };
+    }
+
+    private RequestedImageChecks check(ImageCheckRequest request) {
         ClusterState state = clusterProvider.cluster().read();
-        JsonIn body = call.json();
-        boolean resume = body.flag("Resume");
-        List<String> ids = body.texts("Services").stream()
+        List<String> ids = request.services().stream()
                 .map(name -> ObjectLookup.find(state, Kind.SERVICE, name).getId())
                 .distinct()
                 .toList();
@@ -93,39 +116,35 @@ public final class ImageUpdateEndpoints {
             clusterProvider.execute(command -> command.getUpdateImageWatchesBuilder()
                     .getRequestCheckBuilder()
                     .addAllServiceIds(ids)
-                    .setResume(resume));
+                    .setResume(request.resume()));
         }
-        return Reply.json(JsonOut.object(out -> out.texts("IDs", ids)));
+        return new RequestedImageChecks(ids);
     }
 
-    private Reply run(Call call) {
+    private StartedImageUpdate run(String service, boolean retry) {
         ClusterState visible = clusterProvider.cluster().read();
         ClusterState state = unfiltered.cluster().localState();
-        WatchedService watched =
-                WatchedService.require(state, ObjectLookup.find(visible, Kind.SERVICE, call.path("id")));
+        WatchedService watched = WatchedService.require(state, ObjectLookup.find(visible, Kind.SERVICE, service));
         Install install = new ImageUpdatePlan(state, clusterProvider.cluster().now())
-                .installNow(watched, call.strictFlag("retry"))
+                .installNow(watched, retry)
                 .orElseThrow(() -> new ApiException(
                         409, "service " + watched.name() + " has no image to install; see \"skep update ls\""));
         CommandResult result = clusterProvider.execute(
                 command -> command.getUpdateImageWatchesBuilder().setInstall(install));
-        return Reply.json(JsonOut.object(out -> {
-            out.text("UpdateID", result.getId());
-            out.text("Image", install.getImage());
-        }));
+        return new StartedImageUpdate(result.getId(), install.getImage());
     }
 
-    private Reply setDefaults(Call call) {
-        JsonIn in = call.json();
+    /** Takes the raw body, because its keys are those of labels: a misspelled one is an error. */
+    private PutResult setDefaults(JsonIn in, boolean dryRun) {
         Map<String, String> wanted = new TreeMap<>();
         in.fields().keySet().forEach(key -> wanted.put(key, in.text(key).strip()));
         ImageUpdatePolicy.checkDefaults(wanted);
         boolean changed = !wanted.equals(
                 ImageUpdatePolicy.defaults(clusterProvider.cluster().read()));
-        if (changed && !call.strictFlag("dryRun")) {
+        if (changed && !dryRun) {
             clusterProvider.execute(command ->
                     command.getUpdateImageWatchesBuilder().getDefaultsBuilder().putAllValues(wanted));
         }
-        return Reply.json(JsonOut.object(out -> out.text("Change", changed ? "updated" : "unchanged")));
+        return new PutResult(changed ? PutResult.Change.UPDATED : PutResult.Change.UNCHANGED);
     }
 }

@@ -2,11 +2,12 @@ package io.skep.api.swarm;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+import io.skep.apitypes.owner.OwnerFileRoutes;
+import io.skep.apitypes.owner.StoredOwnerFiles;
 import io.skep.control.model.Lookups;
-import java.util.Base64;
 import java.util.List;
 
 /**
@@ -14,7 +15,6 @@ import java.util.List;
  * because a user who has read the CA's key cannot be revoked.
  */
 public final class OwnerFilesEndpoints {
-    private static final String PATH = "/skep/owner-files";
 
     private final ClusterProvider clusterProvider;
 
@@ -23,28 +23,26 @@ public final class OwnerFilesEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", PATH, _ -> read());
-        router.add("POST", PATH, call -> {
-            clusterProvider.execute(command -> command.setSetOwnerFiles(call.body()));
-            return Reply.json(JsonOut.object(_ -> {}));
+        router.add(OwnerFileRoutes.READ, _ -> read());
+        router.add(OwnerFileRoutes.STORE, call -> {
+            clusterProvider.execute(
+                    command -> command.setSetOwnerFiles(call.raw().body()));
+            return None.NONE;
         });
     }
 
     /** Adds the routes for all other callers. */
     public static void addUnavailableTo(Router router) {
-        for (String method : List.of("GET", "POST")) {
-            router.add(method, PATH, _ -> {
+        for (ApiRoute<None, None, ?> route : List.of(OwnerFileRoutes.READ, OwnerFileRoutes.STORE)) {
+            router.add(route, _ -> {
                 throw new ApiException(
                         404, "only a manager's Unix socket serves the owner's files; use skep cluster connect");
             });
         }
     }
 
-    private Reply read() {
-        byte[] files = Lookups.requireCluster(clusterProvider.cluster().read())
-                .getOwnerFiles()
-                .toByteArray();
-        return Reply.json(
-                JsonOut.object(out -> out.text("Data", Base64.getEncoder().encodeToString(files))));
+    private StoredOwnerFiles read() {
+        return new StoredOwnerFiles(
+                Lookups.requireCluster(clusterProvider.cluster().read()).getOwnerFiles());
     }
 }

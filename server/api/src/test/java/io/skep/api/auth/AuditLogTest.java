@@ -35,7 +35,7 @@ class AuditLogTest {
                         + "\"action\":\"DELETE /services/{id}\",\"object\":\"shop_web\\n\",\"status\":200}");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
-        assertThat(log.tail(10, entry -> "anna".equals(entry.get("user")))).hasSize(1);
+        assertThat(log.tail(10, entry -> "anna".equals(entry.user()))).hasSize(1);
     }
 
     @Test
@@ -51,7 +51,7 @@ class AuditLogTest {
                 .singleElement()
                 .asString()
                 .containsIgnoringCase("\"object\":\"a\\u009b\\u202e\"");
-        assertThat(log.tail(1, _ -> true).getFirst().get("object")).isEqualTo(name);
+        assertThat(log.tail(1, _ -> true).getFirst().object()).isEqualTo(name);
     }
 
     @Test
@@ -69,7 +69,7 @@ class AuditLogTest {
         assertThat(log.tail(20, _ -> true))
                 .hasSize(20)
                 .last()
-                .satisfies(entry -> assertThat(entry.get("object")).isEqualTo("service 99"));
+                .satisfies(entry -> assertThat(entry.object()).isEqualTo("service 99"));
     }
 
     @Test
@@ -82,8 +82,8 @@ class AuditLogTest {
         }
         log.add(ANNA, "10.0.0.7", "DELETE /services/{id}", "shop_db", 200);
 
-        assertThat(log.tail(1000, entry -> !"bank_web".equals(entry.get("object"))))
-                .extracting(entry -> entry.get("object"))
+        assertThat(log.tail(1000, entry -> !"bank_web".equals(entry.object())))
+                .extracting(entry -> entry.object())
                 .isEqualTo(List.of("shop_web", "shop_db"));
         assertThat(log.tail(3, _ -> true)).hasSize(3);
         assertThat(sent).hasSize(102).first().asString().contains("\"object\":\"shop_web\"");

@@ -1,9 +1,7 @@
 package io.skep.api.proxy;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.api.http.JsonOut;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.RouteLogin;
 import org.junit.jupiter.api.Test;
@@ -13,8 +11,6 @@ final class RoutingJsonTest {
     void showsThatARouteHasALogin() {
         ProxyRoute.Builder route = ProxyRoute.newBuilder();
         route.getOptionsBuilder().setSticky(true).setLogin(RouteLogin.getDefaultInstance());
-        assertThat(JsonOut.object(out -> RoutingJson.write(out, route.build())))
-                .asString(UTF_8)
-                .contains("\"Options\":[\"login\",\"sticky\"]");
+        assertThat(RoutingJson.options(route.getOptions())).containsExactly("login", "sticky");
     }
 }

@@ -102,7 +102,7 @@ final class ClusterFaultsTest {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = lab.addBare(1, 2, 3, 4);
             Path current = packages(lab);
-            Path release = EarlierRelease.V0_3_0.build();
+            Path release = EarlierRelease.V0_4_0.build();
             String oldSkep = release + "/bin/skep ";
             laptop.run(0, release + "/bin/package --fast --deb old/skep.tar.gz; rm old/skep.tar.gz");
             // The new daemon starts, opens the data, and then fails.
@@ -130,7 +130,7 @@ final class ClusterFaultsTest {
             String build = "cat /usr/lib/skep/program/current";
             List<String> containersBefore = containers(hosts);
             List<String> oldBuilds = onEach(hosts, build);
-            assertThat(onEach(hosts, "skepd --version")).allMatch(version -> version.contains("0.3.0"));
+            assertThat(onEach(hosts, "skepd --version")).allMatch(version -> version.contains("0.4.0"));
 
             List<String> failures = new CopyOnWriteArrayList<>();
             AtomicInteger requests = new AtomicInteger();
@@ -168,7 +168,7 @@ final class ClusterFaultsTest {
                                 onEach(hosts, "curl -s --unix-socket /run/docker.sock http://host/version || true")
                                         .stream()
                                         .anyMatch(version ->
-                                                version.contains("ApiVersion") && !version.contains("\"0.3.0\"")),
+                                                version.contains("ApiVersion") && !version.contains("\"0.4.0\"")),
                         () -> "");
                 List<String> order = laptop.apply(0, "--package " + current)
                         .lines()

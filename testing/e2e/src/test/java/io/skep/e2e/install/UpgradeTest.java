@@ -18,7 +18,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -27,7 +26,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Rolling upgrades of three managers under traffic, from the last release and from feature level 2. */
+/** Rolling upgrades of three managers under traffic, from the last release and from feature levels 5 and 2. */
 @ExtendWith(FailureDiagnostics.class)
 @Order(2)
 class UpgradeTest {
@@ -50,8 +49,30 @@ class UpgradeTest {
 
     @Test
     void fromTheLastRelease() throws Exception {
-        String released = EarlierRelease.V0_3_0.build() + "/bin/skepd";
-        form(released);
+        upgradeUnderTraffic(
+                EarlierRelease.V0_4_0,
+                () -> assertThat(EarlierRelease.V0_4_0
+                                .skep(lab.host(3), "stack", "history", "app")
+                                .expect())
+                        .contains("succeeded"));
+        awaitCurrentLevel(lab.host(1));
+        assertThat(get(lab.host(1), "/skep/data")).contains("notes_app", "wiki_app");
+    }
+
+    @Test
+    void fromLevelFive() throws Exception {
+        upgradeUnderTraffic(
+                EarlierRelease.V0_3_0,
+                () -> assertThat(lab.host(2)
+                                .skep("volume", "rename", "data", "other")
+                                .expectFailure())
+                        .contains("needs feature level 6", "upgrade Skep on upgr3 (level 5)"));
+        theFirstRemovalRecordsTheDataOfAllStacks(lab.host(1));
+    }
+
+    /** @param whileMixed runs when only the third manager still has the release */
+    private void upgradeUnderTraffic(EarlierRelease release, Runnable whileMixed) throws Exception {
+        form(release.skepd());
         LabHost first = lab.host(1);
         LabHost second = lab.host(2);
         LabHost third = lab.host(3);
@@ -69,8 +90,7 @@ class UpgradeTest {
             deployProject(first).expect();
             swarm.awaitLogs(third, "app_job", "shipped");
             deployByDocker(first, "wiki");
-            assertThat(second.skep("volume", "rename", "data", "other").expectFailure())
-                    .contains("needs feature level 6", "upgrade Skep on upgr3 (level 5)");
+            whileMixed.run();
             upgrade(third);
             load.stopAndJoin();
             assertThat(load.failures).isEmpty();
@@ -83,7 +103,6 @@ class UpgradeTest {
         assertThat(third.skep("volume", "ls").expect()).containsPattern("data +pinned +upgr[123] +current");
         assertThat(third.docker("secret", "ls", "--format", "{{.Name}}").lines())
                 .containsExactly("secret-a");
-        theFirstRemovalRecordsTheDataOfAllStacks(first);
     }
 
     private void deployByDocker(LabHost manager, String stack) throws IOException {
@@ -118,8 +137,8 @@ class UpgradeTest {
         Await.untilEquals(
                 "the managers know each other's feature level",
                 LabSwarm.SOON,
-                "{\"Level\":" + FeatureLevel.CURRENT + "}",
-                () -> get(manager, "/skep/features"));
+                "{\"Level\":" + FeatureLevel.CURRENT,
+                () -> get(manager, "/skep/features").split("[,}]", 2)[0]);
     }
 
     private List<String> containers(String service) {
@@ -129,15 +148,15 @@ class UpgradeTest {
     }
 
     @Test
-    void stacksOfTheLastReleaseKeepTheirTasksTheirRollbackRecordAndTheirCopy() throws Exception {
-        Path released = EarlierRelease.V0_3_0.build();
+    void stacksOfLevelFiveKeepTheirTasksTheirRollbackRecordAndTheirCopy() throws Exception {
+        EarlierRelease released = EarlierRelease.V0_3_0;
         LabHost manager = lab.add(1);
-        manager.startRelease(released + "/bin/skepd");
+        manager.startRelease(released.skepd());
         manager.load(lab.image());
         swarm.init(manager, "--dispatcher-heartbeat", "30s");
         for (String version : List.of("1", "2")) {
-            releasedClient(released, manager, deployment("plain", version));
-            releasedClient(released, manager, deployment("safe", version, "--safe"));
+            released.skep(manager, deployment("plain", version)).expect();
+            released.skep(manager, deployment("safe", version, "--safe")).expect();
         }
         assertThat(manager.docker("config", "ls").expect()).contains("plain_skep-rollback-");
         aNewClientReturnsPastTwoFailures(manager);
@@ -149,7 +168,7 @@ class UpgradeTest {
         awaitCurrentLevel(manager);
         assertThat(manager.skep(deployment("plain", "2")).expect()).contains("Stack plain is up to date.");
         assertThat(manager.skep(deployment("safe", "2", "--safe")).expect()).contains("Stack safe is up to date.");
-        assertThat(releasedClient(released, manager, deployment("plain", "2"))).contains("Stack plain is up to date.");
+        assertThat(released.skep(manager, deployment("plain", "2")).expect()).contains("Stack plain is up to date.");
         assertThat(containers("_app")).hasSize(2).isEqualTo(containers);
 
         manager.skep("stack", "rollback", "plain").expect();
@@ -211,13 +230,6 @@ class UpgradeTest {
                 .toArray(String[]::new);
     }
 
-    private static String releasedClient(Path released, LabHost manager, String... arguments) {
-        List<String> command = Stream.concat(Stream.of(released + "/bin/skep"), Stream.of(arguments))
-                .toList();
-        return Shell.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", manager.socket()), command)
-                .expect();
-    }
-
     /** Returns the version of a stack's spec, of its secret and of its shipped file, and then its rows. */
     private static List<String> contents(LabHost manager, String stack) {
         return manager.docker(
@@ -231,7 +243,7 @@ class UpgradeTest {
 
     @Test
     void fromLevelTwoWithEachFeatureGated() throws Exception {
-        String released = EarlierRelease.V0_1_0_LEVEL_2.build() + "/bin/skepd";
+        String released = EarlierRelease.V0_1_0_LEVEL_2.skepd();
         form(released);
         LabHost first = lab.host(1);
         LabHost second = lab.host(2);

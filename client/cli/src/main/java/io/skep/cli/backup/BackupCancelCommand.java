@@ -1,9 +1,10 @@
 package io.skep.cli.backup;
 
+import io.skep.apitypes.backup.BackupCancellation;
+import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -31,7 +32,7 @@ final class BackupCancelCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var _ = daemon.api().post(BackupCommand.PATH + "/cancel", Map.of("Volume", volume));
+        var _ = daemon.api().call(BackupRoutes.CANCEL.at().withBody(new BackupCancellation(volume)));
         terminal.out()
                 .println(
                         volume.isEmpty()

@@ -1,12 +1,13 @@
 package io.skep.cli.backup;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.backup.BackupCheckReport;
+import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -34,17 +35,15 @@ final class BackupCheckCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView result = daemon.api().post(BackupCommand.PATH + "/check", Map.of());
         if (format.isJson()) {
-            terminal.printJson(result);
+            terminal.printJson(daemon.api().json(BackupRoutes.CHECK.at()));
             return CommandLine.ExitCode.OK;
         }
+        BackupCheckReport result = daemon.api().call(BackupRoutes.CHECK.at());
 
         terminal.out().println("The repository is consistent.");
-        terminal.out()
-                .println("Part " + JsonFields.text(result, "Part") + " of " + JsonFields.text(result, "Parts")
-                        + " of its data is intact.");
-        terminal.out().println("The cluster state in snapshot " + JsonFields.text(result, "Snapshot") + " opens.");
+        terminal.out().println("Part " + result.part() + " of " + result.parts() + " of its data is intact.");
+        terminal.out().println("The cluster state in snapshot " + printable(result.snapshot()) + " opens.");
         return CommandLine.ExitCode.OK;
     }
 }

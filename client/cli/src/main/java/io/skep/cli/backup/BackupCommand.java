@@ -1,12 +1,18 @@
 package io.skep.cli.backup;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.BackupSnapshots;
+import io.skep.apitypes.backup.StateBackupFiles;
+import io.skep.apitypes.backup.StateBackupRoutes;
 import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.StateBackup;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
+import io.skep.common.Times;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,8 +35,6 @@ import picocli.CommandLine.Spec;
         footer = "skep backup create cluster.age",
         mixinStandardHelpOptions = true)
 public final class BackupCommand implements Runnable {
-    static final String PATH = "/skep/backup";
-
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -146,35 +150,35 @@ public final class BackupCommand implements Runnable {
             terminal.out().println("Backup of " + backup.origin());
             terminal.out().println("KIND         NAME");
             for (BackupContents.Item item : BackupContents.of(backup.state())) {
-                terminal.out().println("%-11s  %s".formatted(item.kind(), JsonFields.printable(item.name())));
+                terminal.out().println("%-11s  %s".formatted(item.kind(), printable(item.name())));
             }
             return CommandLine.ExitCode.OK;
         }
 
         private void listBackups() throws IOException {
-            JsonView local = daemon.api().get(PATH + "/files");
             if (format.isJson()) {
-                Map<String, @Nullable Object> backups = local.fields();
-                backups.putAll(daemon.api().get(PATH + "/snapshots").fields());
+                Map<String, @Nullable Object> backups =
+                        daemon.api().json(StateBackupRoutes.FILES.at()).fields();
+                backups.putAll(daemon.api().json(BackupRoutes.SNAPSHOTS.at()).fields());
                 terminal.printJson(backups);
                 return;
             }
+            StateBackupFiles local = daemon.api().call(StateBackupRoutes.FILES.at());
             terminal.out().println("TIME                  FILE ON THIS MANAGER");
-            for (JsonView each : local.list("Files")) {
-                terminal.out().println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Path"));
+            for (StateBackupFiles.File each : local.files()) {
+                terminal.out().println(Times.format(each.time()) + "  " + printable(each.path()));
             }
-            List<JsonView> snapshots = daemon.api().get(PATH + "/snapshots").list("Snapshots");
+            List<BackupSnapshots.Snapshot> snapshots =
+                    daemon.api().call(BackupRoutes.SNAPSHOTS.at()).snapshots();
             if (!snapshots.isEmpty()) {
                 terminal.out().println();
                 terminal.out().println("TIME                  SNAPSHOT  IN THE REPOSITORY");
             }
-            for (JsonView each : snapshots.reversed()) {
+            for (BackupSnapshots.Snapshot each : snapshots.reversed()) {
                 terminal.out()
-                        .println(JsonFields.text(each, "Time") + "  " + JsonFields.text(each, "Snapshot") + "  "
-                                + JsonFields.text(each, "Tag").replaceFirst("=", " ")
-                                + (each.has("Generation")
-                                        ? ", generation " + JsonFields.text(each, "Generation")
-                                        : ""));
+                        .println(Times.format(each.time()) + "  " + printable(each.snapshot()) + "  "
+                                + printable(each.tag()).replaceFirst("=", " ")
+                                + (each.generation().isEmpty() ? "" : ", generation " + printable(each.generation())));
             }
         }
     }

@@ -1,17 +1,17 @@
 package io.skep.cli.backup;
 
+import io.skep.apitypes.backup.BackupConfiguration;
+import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.cli.cluster.KnownClusters;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.format.DateTimeParseException;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -87,41 +87,45 @@ final class BackupConfigureCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<String, Object> request = new HashMap<>();
-        put(request, "IntervalSeconds", interval == null ? null : interval.toSeconds());
-        put(request, "OffsetSeconds", start == null ? null : secondOfDay(start));
-        put(request, "CheckIntervalSeconds", checkInterval == null ? null : checkInterval.toSeconds());
-        put(request, "KeepLast", keepLast);
-        put(request, "KeepDaily", keepDaily);
-        put(request, "KeepWeekly", keepWeekly);
-        put(request, "KeepMonthly", keepMonthly);
-        put(request, "MaxDowntimeSeconds", downtime == null ? null : downtime.toSeconds());
-        put(request, "Repository", repository.read(terminal, true));
-        if (disable && !request.isEmpty()) {
+        // An invalid time fails before the prompt for the password.
+        Long offsetSeconds = start == null ? null : secondOfDay(start);
+        BackupConfiguration request = new BackupConfiguration(
+                repository.read(terminal, true),
+                seconds(interval),
+                offsetSeconds,
+                seconds(checkInterval),
+                count(keepLast),
+                count(keepDaily),
+                count(keepWeekly),
+                count(keepMonthly),
+                seconds(downtime),
+                disable);
+        if (disable && !request.equals(BackupConfiguration.DISABLE)) {
             throw new IOException("--disable takes no other settings");
         }
-        request.put("Disable", disable);
-        JsonView status = daemon.api().post(BackupCommand.PATH, request);
-        if (status.flag("Created")) {
+        BackupOverview status = daemon.api().call(BackupRoutes.CONFIGURE.at().withBody(request));
+        if (status.created()) {
             terminal.out().println("There was no repository at that location, so a new, empty one was created.");
         }
         BackupStatusCommand.printSettings(terminal, status);
-        if (request.containsKey("Repository")) {
+        if (request.repository() != null) {
             terminal.out().println("Keep the password outside the cluster: nothing can be restored without it.");
             terminal.out().println("Make the first backup now with: skep backup run");
         }
-        ResponseText.printWarnings(terminal, status);
+        ResponseText.printWarnings(terminal, status.warnings());
         KnownClusters.of(terminal).remember(daemon.api());
         return CommandLine.ExitCode.OK;
     }
 
-    private static void put(Map<String, Object> request, String name, @Nullable Object value) {
-        if (value != null) {
-            request.put(name, value);
-        }
+    private static @Nullable Long seconds(@Nullable Duration option) {
+        return option == null ? null : option.toSeconds();
     }
 
-    private static int secondOfDay(String time) throws IOException {
+    private static @Nullable Long count(@Nullable Integer option) {
+        return option == null ? null : option.longValue();
+    }
+
+    private static long secondOfDay(String time) throws IOException {
         try {
             return LocalTime.parse(time.indexOf(':') == 1 ? "0" + time : time).toSecondOfDay();
         } catch (DateTimeParseException e) {

@@ -1,5 +1,7 @@
 package io.skep.cli.backup;
 
+import io.skep.apitypes.backup.StateBackupRequest;
+import io.skep.apitypes.backup.StateBackupRoutes;
 import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
@@ -21,7 +23,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -76,13 +77,11 @@ final class BackupCreateCommand implements Callable<Integer> {
         requireTarget();
         List<AgeRecipient> recipients = recipients();
         AgePrivateKey transportKey = AgePrivateKey.generate();
-        byte[] content = new AgeFile(daemon.api()
-                        .download(ApiRequest.post(
-                                BackupCommand.PATH + "/state",
-                                Map.of(
-                                        "Recipients",
-                                        List.of(transportKey.publicKey().text())))))
-                .decrypt(List.of(transportKey));
+        StateBackupRequest request =
+                new StateBackupRequest(List.of(transportKey.publicKey().text()));
+        byte[] encrypted = daemon.api()
+                .download(ApiRequest.of(StateBackupRoutes.CREATE.at().withBody(request)));
+        byte[] content = new AgeFile(encrypted).decrypt(List.of(transportKey));
         if (content == null) {
             throw new IOException("the daemon encrypted the backup to another key");
         }

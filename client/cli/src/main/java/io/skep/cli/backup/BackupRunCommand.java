@@ -1,15 +1,17 @@
 package io.skep.cli.backup;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.BackupRunReport;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -41,22 +43,23 @@ final class BackupRunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView response = daemon.api().post(BackupCommand.PATH + "/run", Map.of("Volumes", volumes));
+        JsonView json = daemon.api().json(BackupRoutes.RUN.at().withBody(new BackupRunReport.Request(volumes)));
+        BackupRunReport response = BackupRoutes.RUN.response().read(json);
         if (format.isJson()) {
-            terminal.printJson(response);
-            return response.list("Steps").stream().noneMatch(step -> step.has("Error"))
+            terminal.printJson(json);
+            return response.steps().stream().allMatch(step -> step.error().isEmpty())
                     ? CommandLine.ExitCode.OK
                     : CommandLine.ExitCode.SOFTWARE;
         }
 
         int code = CommandLine.ExitCode.OK;
-        for (JsonView step : response.list("Steps")) {
-            String name = JsonFields.text(step, "Name");
-            if (step.has("Error")) {
-                terminal.err().println("skep: " + name + ": " + JsonFields.text(step, "Error"));
+        for (BackupRunReport.Step step : response.steps()) {
+            String name = printable(step.name());
+            if (!step.error().isEmpty()) {
+                terminal.err().println("skep: " + name + ": " + printable(step.error()));
                 code = CommandLine.ExitCode.SOFTWARE;
             } else {
-                String snapshot = step.has("Snapshot") ? JsonFields.text(step, "Snapshot") : "";
+                String snapshot = printable(step.snapshot());
                 terminal.out()
                         .println(name + ": "
                                 + (snapshot.isEmpty()
@@ -64,7 +67,7 @@ final class BackupRunCommand implements Callable<Integer> {
                                         : "snapshot " + snapshot.substring(0, Math.min(8, snapshot.length()))));
             }
         }
-        ResponseText.printWarnings(terminal, response);
+        ResponseText.printWarnings(terminal, response.warnings());
         return code;
     }
 }

@@ -1,9 +1,13 @@
 package io.skep.cli.backup;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.status.WhyCommand;
 import io.skep.common.GoDuration;
@@ -11,8 +15,10 @@ import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,107 +47,98 @@ final class BackupStatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView status = daemon.api().get(BackupCommand.PATH);
-        int code = status.list("Steps").stream().noneMatch(step -> step.has("Error") || step.flag("Overdue"))
+        JsonView json = daemon.api().json(BackupRoutes.STATUS.at());
+        BackupOverview status = BackupRoutes.STATUS.response().read(json);
+        int code = status.steps().stream().noneMatch(step -> !step.error().isEmpty() || step.overdue())
                 ? CommandLine.ExitCode.OK
                 : CommandLine.ExitCode.SOFTWARE;
         if (format.isJson()) {
-            terminal.printJson(status);
+            terminal.printJson(json);
             return code;
         }
 
         printSettings(terminal, status);
-        List<JsonView> steps = status.list("Steps");
-        int width = width(steps, "Name");
+        List<BackupOverview.Step> steps = status.steps();
+        int width = width("STEP", steps, BackupOverview.Step::name);
         String row = "%-" + width + "s  %-20s  %s";
         if (!steps.isEmpty()) {
             terminal.out().println();
             terminal.out().println(row.formatted("STEP", "LAST SUCCESS", "STATUS"));
         }
 
-        for (JsonView step : steps) {
-            boolean succeeded = step.has("LastSuccess");
-            String problem = step.has("Error")
-                    ? "failed: " + JsonFields.text(step, "Error")
-                    : step.flag("Overdue") ? "overdue" : "";
-            String state =
-                    step.flag("Running") ? "running" : !problem.isEmpty() ? problem : succeeded ? "ok" : "waiting";
+        for (BackupOverview.Step step : steps) {
+            boolean succeeded = step.lastSuccess() != null;
+            String problem =
+                    !step.error().isEmpty() ? "failed: " + printable(step.error()) : step.overdue() ? "overdue" : "";
+            String state = step.running() ? "running" : !problem.isEmpty() ? problem : succeeded ? "ok" : "waiting";
             terminal.out()
-                    .println(row.formatted(
-                            JsonFields.text(step, "Name"),
-                            succeeded ? JsonFields.text(step, "LastSuccess") : "never",
-                            state));
+                    .println(row.formatted(printable(step.name()), succeeded ? step.lastSuccess() : "never", state));
         }
-        printMounts(status.list("Mounts"));
-        if (!status.has("Mounts")) {
+        if (status.mounts() != null) {
+            printMounts(status.mounts());
+        } else {
             // Skep 0.2 reports unprotected mounts only as warnings.
-            ResponseText.printWarnings(terminal, status);
+            ResponseText.printWarnings(terminal, status.warnings());
         }
         return code;
     }
 
-    private void printMounts(List<JsonView> mounts) {
+    private void printMounts(List<BackupOverview.Mount> mounts) {
         if (mounts.isEmpty()) {
             return;
         }
-        String row = "%-" + width(mounts, "Service") + "s  %-" + width(mounts, "Target") + "s  %-"
-                + width(mounts, "Source") + "s  %s%n";
+        String row = "%-" + width("SERVICE", mounts, BackupOverview.Mount::service) + "s  %-"
+                + width("TARGET", mounts, BackupOverview.Mount::target) + "s  %-"
+                + width("SOURCE", mounts, BackupOverview.Mount::source) + "s  %s%n";
         terminal.out().println();
         terminal.out().printf(row, "SERVICE", "TARGET", "SOURCE", "STATUS");
-        for (JsonView mount : mounts) {
+        for (BackupOverview.Mount mount : mounts) {
             terminal.out()
                     .printf(
                             row,
-                            JsonFields.text(mount, "Service"),
-                            JsonFields.text(mount, "Target"),
-                            JsonFields.text(mount, "Source"),
-                            JsonFields.text(mount, "Status")
-                                    + (mount.has("Reason") ? ": " + JsonFields.text(mount, "Reason") : ""));
+                            printable(mount.service()),
+                            printable(mount.target()),
+                            printable(mount.source()),
+                            JsonEnums.name(mount.status())
+                                    + (mount.reason().isEmpty() ? "" : ": " + printable(mount.reason())));
         }
-        for (JsonView mount : mounts) {
-            if (!mount.list("Hints").isEmpty()) {
+        for (BackupOverview.Mount mount : mounts) {
+            if (!mount.hints().isEmpty()) {
                 terminal.out().println();
                 terminal.out()
-                        .println(JsonFields.text(mount, "Target") + " of service " + JsonFields.text(mount, "Service")
+                        .println(printable(mount.target()) + " of service " + printable(mount.service())
                                 + " is unprotected");
-                WhyCommand.printHints(mount, terminal.out());
+                WhyCommand.printHints(mount.hints(), terminal.out());
             }
         }
     }
 
-    /** Returns a column's width. Its heading is the field name in upper case. */
-    private static int width(List<JsonView> rows, String field) {
+    private static <T> int width(String heading, List<T> rows, Function<T, String> column) {
         return rows.stream()
-                .mapToInt(row -> JsonFields.text(row, field).length())
-                .reduce(field.length(), Math::max);
+                .mapToInt(row -> printable(column.apply(row)).length())
+                .reduce(heading.length(), Math::max);
     }
 
     private static String every(Duration interval) {
         return "every " + GoDuration.format(TimeUnit.NANOSECONDS.convert(interval));
     }
 
-    static void printSettings(CommandContext terminal, JsonView status) {
-        if (!status.has("Location")) {
+    static void printSettings(CommandContext terminal, BackupOverview status) {
+        if (status.location().isEmpty()) {
             terminal.out().println("No backup repository is configured; see: skep backup configure --help");
             return;
         }
-        Duration interval = Duration.ofSeconds(status.number("IntervalSeconds"));
-        terminal.out().println("Repository: " + JsonFields.text(status, "Location"));
+        Duration interval = Duration.ofSeconds(Objects.requireNonNullElse(status.intervalSeconds(), 0L));
+        terminal.out().println("Repository: " + printable(status.location()));
         terminal.out()
                 .println("Schedule:   "
-                        + (interval.isZero()
-                                ? "none"
-                                : every(interval) + ", next at " + JsonFields.text(status, "NextRun")));
-        if (status.has("CheckIntervalSeconds") && !interval.isZero()) {
-            Duration checks = Duration.ofSeconds(status.number("CheckIntervalSeconds"));
+                        + (interval.isZero() ? "none" : every(interval) + ", next at " + status.nextRun()));
+        if (status.checkIntervalSeconds() != null && !interval.isZero()) {
+            Duration checks = Duration.ofSeconds(status.checkIntervalSeconds());
             terminal.out().println("Checks:     " + (checks.isZero() ? "none" : every(checks)));
         }
         terminal.out()
                 .println("Retention:  last %s, %s daily, %s weekly, %s monthly"
-                        .formatted(
-                                JsonFields.text(status, "KeepLast"),
-                                JsonFields.text(status, "KeepDaily"),
-                                JsonFields.text(status, "KeepWeekly"),
-                                JsonFields.text(status, "KeepMonthly")));
+                        .formatted(status.keepLast(), status.keepDaily(), status.keepWeekly(), status.keepMonthly()));
     }
 }

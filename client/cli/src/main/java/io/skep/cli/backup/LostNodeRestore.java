@@ -1,14 +1,21 @@
 package io.skep.cli.backup;
 
+import static io.skep.cli.engine.JsonFields.printable;
 import static io.skep.cli.engine.JsonFields.text;
 
+import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.VolumeRestorePreview;
+import io.skep.apitypes.backup.VolumeRestoreReport;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeOwnership;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
-import io.skep.cli.volume.VolumeCommand;
 import io.skep.common.JsonView;
 import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -93,7 +100,7 @@ final class LostNodeRestore {
         Set<String> announced = new HashSet<>();
         List<Member> finalNodes = PollLoop.every(POLL_PERIOD).until(attempt -> {
             List<Member> nodes = nodes();
-            List<JsonView> volumes = daemon.api().get(VolumeCommand.PATH).list("Volumes");
+            List<VolumeDetails> volumes = volumes();
             Set<String> awaited = replaceJoined(nodes, volumes);
             if (awaited.isEmpty() || POLL_PERIOD.multipliedBy(attempt - 1L).compareTo(timeout) >= 0) {
                 return Optional.of(nodes);
@@ -105,7 +112,11 @@ final class LostNodeRestore {
             }
             return Optional.empty();
         });
-        finish(finalNodes, daemon.api().get(VolumeCommand.PATH).list("Volumes"));
+        finish(finalNodes, volumes());
+    }
+
+    private List<VolumeDetails> volumes() throws IOException {
+        return daemon.api().call(VolumeRoutes.LIST.at()).volumes();
     }
 
     private List<Member> nodes() throws IOException {
@@ -113,11 +124,11 @@ final class LostNodeRestore {
     }
 
     /** Returns the names of the nodes that are still awaited. */
-    private Set<String> replaceJoined(List<Member> nodes, List<JsonView> volumes) throws IOException {
+    private Set<String> replaceJoined(List<Member> nodes, List<VolumeDetails> volumes) throws IOException {
         Set<String> awaited = new TreeSet<>();
         for (Member lost : nodes) {
-            List<JsonView> owned = volumes.stream()
-                    .filter(volume -> isPinned(volume) && text(volume, "NodeID").equals(lost.id()))
+            List<VolumeDetails> owned = volumes.stream()
+                    .filter(volume -> isPinned(volume) && volume.ownerId().equals(lost.id()))
                     .toList();
             if (lost.isReady()
                     || replacedIds.contains(lost.id())
@@ -140,8 +151,8 @@ final class LostNodeRestore {
         return awaited;
     }
 
-    private static boolean isPinned(JsonView volume) {
-        return text(volume, "Kind").equals("pinned");
+    private static boolean isPinned(VolumeDetails volume) {
+        return volume.kind() == VolumeDetails.Kind.PINNED;
     }
 
     /** Copies the lost node's labels without overwriting those of the new node. */
@@ -163,61 +174,67 @@ final class LostNodeRestore {
                                 spec));
                 say("Gave node " + node.name() + " the labels of the lost node " + lost.name() + ".");
                 return;
-            } catch (IOException e) {
+            } catch (ApiStatusException e) {
                 // The version of a newly joined node changes often, so retry on a conflict.
-                if (attempt == LABEL_ATTEMPTS_MAX
-                        || !String.valueOf(e.getMessage()).contains("update out of sequence")) {
+                if (attempt == LABEL_ATTEMPTS_MAX || e.code() != ErrorCode.VERSION_CONFLICT) {
                     throw e;
                 }
             }
         }
     }
 
-    private void restore(JsonView volume, Member lost, Member node, List<Member> nodes) {
-        String name = text(volume, "Name");
-        List<String> hostPath = List.of(text(volume, "HostPath"), lost.id(), node.id());
+    private void restore(VolumeDetails volume, Member lost, Member node, List<Member> nodes) {
+        String name = printable(volume.name());
+        List<String> hostPath = List.of(volume.hostPath(), lost.id(), node.id());
         try {
-            String path = VolumeCommand.path(name);
             if (restoredPaths.contains(hostPath)) {
-                var _ = daemon.api().post(path + "/adopt", Map.of("Node", node.id()));
+                var _ = daemon.api()
+                        .call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node.id())));
                 say("Volume " + name + " uses the same restored path.");
                 return;
             }
+            String standbyId =
+                    volume.replication() == null ? "" : volume.replication().standbyId();
             for (Member standby : nodes) {
-                if (standby.isReady() && standby.id().equals(volume.text("Replication", "StandbyID"))) {
+                if (standby.isReady() && standby.id().equals(standbyId)) {
                     throw new IOException("its standby " + standby.name()
                             + " has a replica, which may be newer than the backup; use it with \"skep volume adopt "
                             + name + " --node " + standby.name() + "\", or run \"skep volume restore " + name
                             + " --to " + node.name() + "\"");
                 }
             }
-            if (daemon.api().get(path + "/restore?node=" + node.id()).flag("HasCopy")) {
+            VolumeRestorePreview preview = daemon.api()
+                    .call(BackupRoutes.PREVIEW_VOLUME_RESTORE
+                            .at(name)
+                            .withQuery(new VolumeRestorePreview.Query(node.id())));
+            if (preview.hasCopy()) {
                 throw new IOException("node " + node.name()
                         + " has a copy, which may be newer than the backup; use it with \"skep volume adopt " + name
                         + " --node " + node.name() + "\", or run \"skep volume restore " + name + " --to " + node.name()
                         + "\"");
             }
-            JsonView response = daemon.api()
-                    .post(path + "/restore", Map.of("Node", node.id(), "At", at == null ? "" : at.toString()));
+            VolumeRestoreReport response = daemon.api()
+                    .call(BackupRoutes.RESTORE_VOLUME
+                            .at(name)
+                            .withBody(new VolumeRestoreReport.Request(node.id(), at == null ? "" : at.toString(), "")));
             say("Restored volume " + name + " on node " + node.name() + " from "
-                    + ResponseText.describeSnapshot(response) + ".");
-            ResponseText.printWarnings(terminal, response);
-            if (volume.has("HostPath")) {
+                    + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
+            ResponseText.printWarnings(terminal, response.warnings());
+            if (!volume.hostPath().isEmpty()) {
                 restoredPaths.add(hostPath);
             }
         } catch (IOException e) {
             failedVolumes.add(name);
-            terminal.err()
-                    .println("WARNING: volume " + name + " is not restored: " + JsonFields.printable(e.getMessage()));
+            terminal.err().println("WARNING: volume " + name + " is not restored: " + printable(e.getMessage()));
         }
     }
 
-    private void finish(List<Member> nodes, List<JsonView> volumes) throws IOException {
+    private void finish(List<Member> nodes, List<VolumeDetails> volumes) throws IOException {
         List<String> left = new ArrayList<>();
-        for (JsonView volume : volumes) {
-            String name = text(volume, "Name");
-            String owner = text(volume, "NodeID");
-            if (text(volume, "Kind").equals("shared")) {
+        for (VolumeDetails volume : volumes) {
+            String name = printable(volume.name());
+            String owner = volume.ownerId();
+            if (volume.kind() == VolumeDetails.Kind.SHARED) {
                 say("Volume " + name + " is shared"
                         + (spareId != null
                                 ? ", so a rehearsal does not restore it."
@@ -226,7 +243,7 @@ final class LostNodeRestore {
             } else if (isPinned(volume)
                     && !owner.isEmpty()
                     && nodes.stream().noneMatch(node -> node.id().equals(owner) && node.isReady())) {
-                left.add(name + (failedVolumes.contains(name) ? "" : " (of node " + text(volume, "Node") + ")"));
+                left.add(name + (failedVolumes.contains(name) ? "" : " (of node " + printable(volume.node()) + ")"));
             }
         }
         if (!left.isEmpty()) {
@@ -240,7 +257,7 @@ final class LostNodeRestore {
     }
 
     private void say(String line) {
-        terminal.out().println(JsonFields.printable(line));
+        terminal.out().println(printable(line));
         terminal.out().flush();
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.cli.backup;
 
+import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.certs.CredentialException;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SecretInput;
@@ -16,8 +17,6 @@ import picocli.CommandLine.Option;
 
 /** The options that name a restic repository and its credentials. The files are on the computer that runs skep. */
 final class RepositoryOptions {
-    static final String PASSWORD = "Password";
-
     private static final String PASSWORD_VARIABLE = "RESTIC_PASSWORD";
     private static final Pattern ASSIGNMENT = Pattern.compile("(?:export +)?(\\w+) *= *([\"']?)(.*)\\2");
 
@@ -54,38 +53,33 @@ final class RepositoryOptions {
     private @Nullable Path knownHostsFile;
 
     /**
-     * Returns the API's {@code Repository} object, or null without {@code --repository}.
+     * Returns the repository, or null without {@code --repository}.
      *
      * @param confirm whether a password that is typed must be repeated
      */
     @Nullable
-    Map<String, String> read(CommandContext terminal, boolean confirm) throws IOException {
+    RepositoryAccess read(CommandContext terminal, boolean confirm) throws IOException {
         if (location == null) {
             if (Stream.of(passwordFile, s3File, sshKeyFile, knownHostsFile).anyMatch(file -> file != null)) {
                 throw new IOException("repository credentials need --repository");
             }
             return null;
         }
-        Map<String, String> repository = new HashMap<>();
-        repository.put("Location", location);
-        if (s3File != null || location.startsWith("s3:")) {
-            Map<String, String> variables = s3File == null ? terminal.environment() : variables(s3File);
-            repository.put("S3AccessKeyID", variables.getOrDefault("AWS_ACCESS_KEY_ID", ""));
-            repository.put("S3SecretAccessKey", variables.getOrDefault("AWS_SECRET_ACCESS_KEY", ""));
-            repository.put("S3Region", variables.getOrDefault("AWS_DEFAULT_REGION", ""));
+        Map<String, String> s3 =
+                s3File != null ? variables(s3File) : location.startsWith("s3:") ? terminal.environment() : Map.of();
+        String sshKey = sshKeyFile == null ? "" : SecretInput.read(sshKeyFile);
+        if (sshKeyFile != null && !sshKey.contains("PRIVATE KEY-----")) {
+            throw new IOException(sshKeyFile + " is not an SSH private key");
         }
-        if (sshKeyFile != null) {
-            String key = SecretInput.read(sshKeyFile);
-            if (!key.contains("PRIVATE KEY-----")) {
-                throw new IOException(sshKeyFile + " is not an SSH private key");
-            }
-            repository.put("SSHPrivateKey", key);
-        }
-        if (knownHostsFile != null) {
-            repository.put("SSHKnownHosts", SecretInput.read(knownHostsFile));
-        }
-        repository.put(PASSWORD, password(terminal, confirm).strip());
-        return repository;
+        String knownHosts = knownHostsFile == null ? "" : SecretInput.read(knownHostsFile);
+        return new RepositoryAccess(
+                location,
+                password(terminal, confirm).strip(),
+                s3.getOrDefault("AWS_ACCESS_KEY_ID", ""),
+                s3.getOrDefault("AWS_SECRET_ACCESS_KEY", ""),
+                s3.getOrDefault("AWS_DEFAULT_REGION", ""),
+                sshKey,
+                knownHosts);
     }
 
     /** Reads a shell's or Docker's environment file, or an AWS credentials file with one profile. */

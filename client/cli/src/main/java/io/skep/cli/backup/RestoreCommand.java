@@ -1,6 +1,14 @@
 package io.skep.cli.backup;
 
-import io.netty.handler.codec.http.QueryStringEncoder;
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.backup.BackupConfiguration;
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.RepositoryAccess;
+import io.skep.apitypes.backup.RestoredSnapshot;
+import io.skep.apitypes.backup.RestoredState;
+import io.skep.apitypes.backup.StateBackupRoutes;
+import io.skep.apitypes.backup.StateFetchRequest;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePassphrase;
@@ -121,7 +129,7 @@ public final class RestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         format.requireDryRunForJson(dryRun);
-        Map<String, String> repository = repositoryOptions.read(terminal, false);
+        RepositoryAccess repository = repositoryOptions.read(terminal, false);
         if ((file == null) == (repository == null)) {
             throw new IOException("name either a backup file or a --repository");
         }
@@ -172,7 +180,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     /** A rehearsal has the real cluster's ID. */
     private void requireSameMode() throws IOException {
-        if (daemon.api().get(BackupCommand.PATH).flag("Rehearsal") != rehearsal) {
+        if (daemon.api().call(BackupRoutes.STATUS.at()).rehearsal() != rehearsal) {
             throw new IOException(
                     rehearsal
                             ? "this node manages the real cluster; rehearse on a host that is in no swarm"
@@ -182,34 +190,42 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private JsonView upload(byte[] content, boolean preview) throws IOException {
-        QueryStringEncoder request = new QueryStringEncoder("/skep/restore");
-        request.addParam("dryRun", Boolean.toString(preview));
-        request.addParam("rehearsal", Boolean.toString(rehearsal));
-        request.addParam("pauseDeployments", Boolean.toString(at != null));
-        request.addParam("advertiseAddr", advertiseAddress);
-        request.addParam("listenAddr", listenAddress);
-        request.addParam("dataPathAddr", dataPathAddress);
-        request.addParam("waitSeconds", Long.toString(workerTimeout.toSeconds()));
-        return daemon.api().upload(request.toString(), content);
+        RestoredState.Query query = new RestoredState.Query(
+                preview,
+                rehearsal,
+                at != null,
+                advertiseAddress,
+                listenAddress,
+                dataPathAddress,
+                Long.toString(workerTimeout.toSeconds()));
+        return daemon.api()
+                .upload(StateBackupRoutes.RESTORE.at().withQuery(query).uri(), content);
     }
 
-    private void restoreState(StateBackup backup, byte[] content, @Nullable Map<String, String> repository)
+    private void restoreState(StateBackup backup, byte[] content, @Nullable RepositoryAccess repository)
             throws IOException {
         // Skep 0.3 ignores the parameter, and would restore for real.
-        if (rehearsal && !upload(content, true).flag("Rehearsal")) {
+        if (rehearsal
+                && !StateBackupRoutes.RESTORE
+                        .response()
+                        .read(upload(content, true))
+                        .rehearsal()) {
             throw new IOException("this node's Skep is too old for --rehearsal; upgrade it first");
         }
-        JsonView result = upload(content, dryRun);
+        JsonView json = upload(content, dryRun);
         if (format.isJson()) {
-            terminal.printJson(result);
+            terminal.printJson(json);
             return;
         }
+        RestoredState result = StateBackupRoutes.RESTORE.response().read(json);
 
         terminal.out().println("Backup of " + backup.origin());
-        JsonFields.texts(result, "Changes").forEach(line -> terminal.out().println("  " + line));
-        ResponseText.printWarnings(terminal, result);
+        result.changes().stream()
+                .map(JsonFields::printable)
+                .forEach(line -> terminal.out().println("  " + line));
+        ResponseText.printWarnings(terminal, result.warnings());
         if (at != null
-                && !result.flag("DeploymentsPaused")
+                && !result.deploymentsPaused()
                 && backup.state().followedStacks().size()
                                 + backup.state().imageWatches().size()
                         > 0) {
@@ -221,21 +237,19 @@ public final class RestoreCommand implements Callable<Integer> {
                 .println(
                         dryRun
                                 ? "Dry run: nothing was changed."
-                                : "Restored. This node (" + JsonFields.text(result, "NodeID")
-                                        + ") is now the only manager" + (rehearsal ? " of a rehearsal." : "."));
+                                : "Restored. This node (" + printable(result.nodeId()) + ") is now the only manager"
+                                        + (rehearsal ? " of a rehearsal." : "."));
         if (!dryRun) {
             finish(backup, repository);
         }
     }
 
-    private byte[] fetch(Map<String, String> repository) throws IOException {
+    private byte[] fetch(RepositoryAccess repository) throws IOException {
+        StateFetchRequest request = new StateFetchRequest(repository, clusterId, at == null ? "" : at.toString());
         byte[] encrypted = daemon.api()
-                .download(ApiRequest.post(
-                        BackupCommand.PATH + "/fetch",
-                        Map.of("Repository", repository, "Cluster", clusterId, "At", at == null ? "" : at.toString())));
-        String password = Objects.requireNonNull(repository.get(RepositoryOptions.PASSWORD));
-        byte[] content =
-                new AgeFile(encrypted).decrypt(List.of(new AgePassphrase(password, AgePassphrase.WORK_FACTOR_DEFAULT)));
+                .download(ApiRequest.of(BackupRoutes.FETCH_STATE.at().withBody(request)));
+        byte[] content = new AgeFile(encrypted)
+                .decrypt(List.of(new AgePassphrase(repository.password(), AgePassphrase.WORK_FACTOR_DEFAULT)));
         if (content == null) {
             throw new IOException(
                     "this password opens the repository, but not the cluster state in it; use the one that"
@@ -249,10 +263,15 @@ public final class RestoreCommand implements Callable<Integer> {
             return;
         }
         try {
-            JsonView response = daemon.api()
-                    .post("/skep/files/restore", Map.of("At", backup.createdAt().toString()));
-            terminal.out().println("Restored the shipped files from " + ResponseText.describeSnapshot(response) + ".");
-            ResponseText.printWarnings(terminal, response);
+            RestoredSnapshot response = daemon.api()
+                    .call(BackupRoutes.RESTORE_SHIPPED_FILES
+                            .at()
+                            .withBody(new RestoredSnapshot.Request(
+                                    backup.createdAt().toString())));
+            terminal.out()
+                    .println("Restored the shipped files from "
+                            + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
+            ResponseText.printWarnings(terminal, response.warnings());
         } catch (IOException e) {
             warnAboutFiles(backup, String.valueOf(e.getMessage()));
         }
@@ -271,14 +290,14 @@ public final class RestoreCommand implements Callable<Integer> {
      * Points the cluster at the repository, which may have moved or have new credentials, and loads the images and
      * files.
      */
-    private void finish(StateBackup backup, @Nullable Map<String, String> repository) throws IOException {
+    private void finish(StateBackup backup, @Nullable RepositoryAccess repository) throws IOException {
         if (!backup.cluster().getBackups().hasSettings()) {
             warnAboutFiles(backup, "a backup of the state does not contain them");
             return;
         }
         try {
             if (repository != null) {
-                var _ = daemon.api().post(BackupCommand.PATH, Map.of("Repository", repository));
+                var _ = daemon.api().call(BackupRoutes.CONFIGURE.at().withBody(BackupConfiguration.of(repository)));
             }
             restoreFiles(backup);
             if (backup.state().registryImages().size() > 0) {

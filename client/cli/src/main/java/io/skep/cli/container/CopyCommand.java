@@ -1,12 +1,13 @@
 package io.skep.cli.container;
 
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.service.ProjectOptions;
 import io.skep.cli.service.ServiceResolver;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;
@@ -128,9 +129,10 @@ public final class CopyCommand implements Callable<Integer> {
     private static void requireCurrentVolumes(ApiClient api, ReplicaOption.Replica exited) throws IOException {
         for (JsonView mount : api.get(exited.path() + "/json").list("Mounts")) {
             String name = mount.text("Name");
-            JsonView volume = name.isEmpty() ? JsonView.EMPTY : api.find("/skep/volumes/" + ApiRequest.encode(name));
-            if (volume.text("Kind").equals("shared")
-                    || !List.of("", exited.nodeId()).contains(volume.text("NodeID"))) {
+            VolumeDetails volume = name.isEmpty() ? null : api.find(VolumeRoutes.INSPECT.at(name));
+            if (volume != null
+                    && (volume.kind() == VolumeDetails.Kind.SHARED
+                            || !List.of("", exited.nodeId()).contains(volume.ownerId()))) {
                 throw new IOException(exited.name() + " is not running, and its last container no longer has volume "
                         + name + "; start the service, or pipe the files through skep run");
             }

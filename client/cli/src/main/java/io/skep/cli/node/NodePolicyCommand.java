@@ -1,17 +1,18 @@
 package io.skep.cli.node;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.balance.NodePolicyStatus;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.common.DurationText;
 import io.skep.common.GoDuration;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +31,6 @@ import picocli.CommandLine.Spec;
         footer = "skep node policy --auto-rebalance on --remove-down-after 7d",
         mixinStandardHelpOptions = true)
 final class NodePolicyCommand implements Callable<Integer> {
-    private static final String PATH = "/skep/node-policy";
-
     private final CommandContext terminal;
 
     @Mixin
@@ -69,46 +68,43 @@ final class NodePolicyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<String, Object> changes = changes();
-        JsonView policy =
-                changes.isEmpty() ? daemon.api().get(PATH) : daemon.api().post(PATH, changes);
+        NodePolicyStatus.Change change = change();
+        RouteCall<?, ?, NodePolicyStatus> call = change.isEmpty()
+                ? BalanceRoutes.POLICY.at()
+                : BalanceRoutes.SET_POLICY.at().withBody(change);
         if (format.isJson()) {
-            terminal.printJson(policy);
+            terminal.printJson(daemon.api().json(call));
             return CommandLine.ExitCode.OK;
         }
+        NodePolicyStatus policy = daemon.api().call(call);
 
-        terminal.out().println("auto-rebalance: " + (policy.flag("AutoRebalance") ? "on" : "off"));
-        terminal.out().println("rebalance-delay: " + duration(policy.number("RebalanceDelay")));
-        terminal.out().println("remove-down-after: " + duration(policy.number("RemoveDownAfter")));
-        for (String node : JsonFields.texts(policy, "KeptNodes")) {
+        terminal.out().println("auto-rebalance: " + (policy.autoRebalance() ? "on" : "off"));
+        terminal.out().println("rebalance-delay: " + duration(policy.rebalanceDelay()));
+        terminal.out().println("remove-down-after: " + duration(policy.removeDownAfter()));
+        for (String node : policy.keptNodes()) {
             terminal.out()
-                    .println("Node " + node
+                    .println("Node " + printable(node)
                             + " is down, but stays because it has a copy of a pinned volume; see \"skep volume ls\".");
         }
         return CommandLine.ExitCode.OK;
     }
 
-    private Map<String, Object> changes() {
-        Map<String, Object> changes = new HashMap<>();
-        if (autoRebalance != null) {
-            if (!autoRebalance.equalsIgnoreCase("on") && !autoRebalance.equalsIgnoreCase("off")) {
-                throw invalid("--auto-rebalance", autoRebalance, "expected on or off");
-            }
-            changes.put("AutoRebalance", autoRebalance.equalsIgnoreCase("on"));
+    private NodePolicyStatus.Change change() {
+        if (autoRebalance != null && !autoRebalance.equalsIgnoreCase("on") && !autoRebalance.equalsIgnoreCase("off")) {
+            throw invalid("--auto-rebalance", autoRebalance, "expected on or off");
         }
-        if (rebalanceDelay != null) {
-            changes.put("RebalanceDelay", TimeUnit.NANOSECONDS.convert(rebalanceDelay));
+        return new NodePolicyStatus.Change(
+                autoRebalance == null ? null : autoRebalance.equalsIgnoreCase("on"),
+                rebalanceDelay == null ? null : TimeUnit.NANOSECONDS.convert(rebalanceDelay),
+                removeDownAfter == null ? null : removalDelayNanos(removeDownAfter));
+    }
+
+    private long removalDelayNanos(String text) {
+        try {
+            return text.equalsIgnoreCase("off") ? 0 : TimeUnit.NANOSECONDS.convert(DurationText.parse(text));
+        } catch (IllegalArgumentException e) {
+            throw invalid("--remove-down-after", text, e.getMessage() + ", or off");
         }
-        if (removeDownAfter != null) {
-            try {
-                Duration time =
-                        removeDownAfter.equalsIgnoreCase("off") ? Duration.ZERO : DurationText.parse(removeDownAfter);
-                changes.put("RemoveDownAfter", TimeUnit.NANOSECONDS.convert(time));
-            } catch (IllegalArgumentException e) {
-                throw invalid("--remove-down-after", removeDownAfter, e.getMessage() + ", or off");
-            }
-        }
-        return changes;
     }
 
     private ParameterException invalid(String option, String value, String expected) {

@@ -1,12 +1,14 @@
 package io.skep.cli.node;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.balance.DrainForecast;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,31 +45,32 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
         if (node.isEmpty() || node.contains("/")) {
             throw new IOException("invalid node name \"" + node + "\"; see \"skep node ls\"");
         }
-        JsonView preview = daemon.api().get("/skep/nodes/" + ApiRequest.encode(node) + "/drain");
+        var call = BalanceRoutes.PREVIEW_DRAIN.at(node);
         if (format.isJson()) {
-            terminal.printJson(preview);
+            terminal.printJson(daemon.api().json(call));
             return CommandLine.ExitCode.OK;
         }
+        DrainForecast preview = daemon.api().call(call);
 
         List<List<String>> tasks = new ArrayList<>(List.of(List.of("TASK", "ACTION", "TO", "REASON")));
-        for (JsonView task : preview.list("Tasks")) {
+        for (DrainForecast.Task task : preview.tasks()) {
             tasks.add(List.of(
-                    JsonFields.text(task, "Name"),
-                    JsonFields.text(task, "Action"),
-                    target(task),
-                    JsonFields.text(task, "Reason")));
+                    printable(task.name()),
+                    JsonEnums.name(task.action()),
+                    target(task.to()),
+                    printable(task.reason())));
         }
         TextTable.lines(tasks).forEach(terminal.out()::println);
-        List<JsonView> volumes = preview.list("Volumes");
+        List<DrainForecast.Volume> volumes = preview.volumes();
         if (!volumes.isEmpty()) {
             List<List<String>> data = new ArrayList<>(List.of(List.of("DATA", "KIND", "ACTION", "TO", "REASON")));
-            for (JsonView volume : volumes) {
+            for (DrainForecast.Volume volume : volumes) {
                 data.add(List.of(
-                        JsonFields.text(volume, "Name"),
-                        JsonFields.text(volume, "Kind"),
-                        volume.flag("Moves") ? "moves" : "stays",
-                        target(volume),
-                        JsonFields.text(volume, "Reason")));
+                        printable(volume.name()),
+                        JsonEnums.name(volume.kind()),
+                        volume.moves() ? "moves" : "stays",
+                        target(volume.to()),
+                        printable(volume.reason())));
             }
             terminal.out().println();
             TextTable.lines(data).forEach(terminal.out()::println);
@@ -75,8 +78,7 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private static String target(JsonView outcome) {
-        String name = JsonFields.text(outcome, "To");
-        return name.isEmpty() ? "-" : name;
+    private static String target(String name) {
+        return name.isEmpty() ? "-" : printable(name);
     }
 }

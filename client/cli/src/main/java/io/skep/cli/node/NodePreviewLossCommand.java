@@ -1,17 +1,22 @@
 package io.skep.cli.node;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.balance.LossForecast;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.usage.UsageReport;
+import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,43 +46,44 @@ final class NodePreviewLossCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView preview = daemon.api().get("/skep/loss-preview?node=" + ApiRequest.encode(node));
+        var call = BalanceRoutes.PREVIEW_LOSS.at().withQuery(new LossForecast.Query(node));
         if (format.isJson()) {
-            terminal.printJson(preview);
+            terminal.printJson(daemon.api().json(call));
             return CommandLine.ExitCode.OK;
         }
-        JsonView usage = daemon.api().get("/skep/usage?tasks=1");
+        LossForecast preview = daemon.api().call(call);
+        UsageReport usage = daemon.api().call(UsageRoutes.CURRENT.at().withQuery(new UsageReport.Query(true)));
         String separator = "";
-        for (JsonView each : preview.list("Nodes")) {
-            terminal.out().println(separator + "Without " + JsonFields.text(each, "Node") + ":");
+        for (LossForecast.Node each : preview.nodes()) {
+            terminal.out().println(separator + "Without " + printable(each.node()) + ":");
             print(each, preview, usage);
             separator = "\n";
         }
         return CommandLine.ExitCode.OK;
     }
 
-    private void print(JsonView loss, JsonView preview, JsonView usage) {
-        String address = JsonFields.text(preview, "FloatingAddress");
-        if (!loss.flag("KeepsQuorum")) {
+    private void print(LossForecast.Node loss, LossForecast preview, UsageReport usage) {
+        String address = printable(preview.floatingAddress());
+        if (!loss.keepsQuorum()) {
             terminal.out()
                     .println(
                             "  The cluster has no quorum: tasks keep running, but none is replaced. Run three managers.");
         }
         if (address.isEmpty()) {
             terminal.out().println("  Clients that use its address lose the cluster. Set a floating address.");
-        } else if (loss.flag("KeepsAddress")) {
+        } else if (loss.keepsAddress()) {
             terminal.out().println("  The floating address " + address + " stays reachable.");
         } else {
             terminal.out().println("  No manager is left to hold the floating address " + address + ".");
         }
-        printMemory(loss.text("NodeID"), usage);
+        printMemory(loss.nodeId(), usage);
         List<List<String>> rows = new ArrayList<>(List.of(List.of("SERVICE", "OUTCOME", "DETAIL", "TO CHANGE THAT")));
-        for (JsonView service : loss.list("Services")) {
+        for (LossForecast.Service service : loss.services()) {
             rows.add(List.of(
-                    JsonFields.text(service, "Service"),
-                    JsonFields.text(service, "Outcome").replace('-', ' '),
-                    JsonFields.text(service, "Reason"),
-                    service.text("Fix").isEmpty() ? "-" : JsonFields.text(service, "Fix")));
+                    printable(service.service()),
+                    JsonEnums.name(service.outcome()).replace('-', ' '),
+                    printable(service.reason()),
+                    service.fix().isEmpty() ? "-" : printable(service.fix())));
         }
         if (rows.size() == 1) {
             terminal.out().println("  It runs no tasks.");
@@ -87,14 +93,16 @@ final class NodePreviewLossCommand implements Callable<Integer> {
     }
 
     /** The outcomes count only reservations, which most services do not have. */
-    private void printMemory(String nodeId, JsonView usage) {
-        long used = usage.list("Tasks").stream()
-                .filter(task -> task.text("NodeID").equals(nodeId))
-                .mapToLong(task -> task.number("MemoryBytes"))
+    private void printMemory(String nodeId, UsageReport usage) {
+        long used = Stream.ofNullable(usage.tasks())
+                .flatMap(List::stream)
+                .filter(task -> task.nodeId().equals(nodeId))
+                .mapToLong(UsageReport.Task::memoryBytes)
                 .sum();
-        long spare = usage.list("Nodes").stream()
-                .filter(other -> !other.text("ID").equals(nodeId))
-                .mapToLong(other -> other.number("Host", "MemoryBytes") - other.number("Host", "MemoryUsedBytes"))
+        long spare = usage.nodes().stream()
+                .filter(other -> !other.id().equals(nodeId))
+                .flatMap(other -> Stream.ofNullable(other.host()))
+                .mapToLong(host -> host.memoryBytes() - host.memoryUsedBytes())
                 .sum();
         if (used > 0) {
             terminal.out()

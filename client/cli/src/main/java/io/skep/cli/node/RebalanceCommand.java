@@ -1,19 +1,24 @@
 package io.skep.cli.node;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.balance.RebalanceDetails;
+import io.skep.apitypes.balance.RebalanceForecast;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
+import io.skep.dashboard.UserErrorText;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -34,7 +39,6 @@ import picocli.CommandLine.Spec;
         footer = "skep node rebalance --dry-run",
         mixinStandardHelpOptions = true)
 public final class RebalanceCommand implements Callable<Integer> {
-    private static final String PATH = "/skep/rebalance";
     private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(500), 2);
 
     private final CommandContext terminal;
@@ -72,22 +76,22 @@ public final class RebalanceCommand implements Callable<Integer> {
         if (cancel) {
             terminal.out()
                     .println("Cancelled the rebalance after "
-                            + moves(daemon.api().delete(PATH)) + ".");
+                            + moves(daemon.api().call(BalanceRoutes.CANCEL.at())) + ".");
             return CommandLine.ExitCode.OK;
         }
-        JsonView run = daemon.api().get(PATH);
+        RebalanceDetails run = daemon.api().call(BalanceRoutes.STATUS.at());
         if (dryRun || !isRunning(run)) {
-            JsonView plan = daemon.api().get(PATH + "/plan");
             if (format.isJson()) {
-                terminal.printJson(plan);
+                terminal.printJson(daemon.api().json(BalanceRoutes.PLAN.at()));
                 return CommandLine.ExitCode.OK;
             }
+            RebalanceForecast plan = daemon.api().call(BalanceRoutes.PLAN.at());
 
             print(plan);
-            if (dryRun || plan.list("Moves").isEmpty()) {
+            if (dryRun || plan.moves().isEmpty()) {
                 return CommandLine.ExitCode.OK;
             }
-            run = daemon.api().post(PATH, Map.of());
+            run = daemon.api().call(BalanceRoutes.START.at());
         } else {
             terminal.out().println("A rebalance is already running.");
         }
@@ -97,70 +101,71 @@ public final class RebalanceCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private static boolean isRunning(JsonView run) {
-        return JsonFields.text(run, "State").equals("running");
+    private static boolean isRunning(RebalanceDetails run) {
+        return run.state() == RebalanceDetails.State.RUNNING;
     }
 
-    private static String moves(JsonView run) {
-        String count = JsonFields.text(run, "Moved");
-        return count + (count.equals("1") ? " move" : " moves");
+    private static String moves(RebalanceDetails run) {
+        return run.moved() + (run.moved() == 1 ? " move" : " moves");
     }
 
-    private void print(JsonView plan) {
+    private void print(RebalanceForecast plan) {
         PrintWriter out = terminal.out();
-        List<JsonView> moves = plan.list("Moves");
+        List<RebalanceForecast.Move> moves = plan.moves();
         if (moves.isEmpty()) {
             out.println("No move would make the cluster more even.");
         } else {
-            printTable(List.of("TASK", "FROM", "TO"), moves, "Task", "From", "To");
-            if (plan.flag("Truncated")) {
+            printTable(List.of("TASK", "FROM", "TO"), moves, move -> Stream.of(move.task(), move.from(), move.to()));
+            if (plan.truncated()) {
                 out.println("More moves are planned after these.");
             }
             out.println();
-            printTable(List.of("NODE", "TASKS", "AFTERWARDS"), plan.list("Nodes"), "Name", "Before", "After");
+            printTable(
+                    List.of("NODE", "TASKS", "AFTERWARDS"),
+                    plan.nodes(),
+                    node -> Stream.of(node.name(), node.before(), node.after()));
         }
-        for (JsonView skipped : plan.list("Skipped")) {
-            out.println("Service " + JsonFields.text(skipped, "Service") + " stays: "
-                    + JsonFields.text(skipped, "Reason") + ".");
+        for (RebalanceForecast.Skipped skipped : plan.skipped()) {
+            out.println("Service " + printable(skipped.service()) + " stays: " + printable(skipped.reason()) + ".");
         }
-        if (plan.flag("Unsettled")) {
+        if (plan.unsettled()) {
             out.println("Tasks that are not running yet stay where they are.");
         }
     }
 
-    private void printTable(List<String> header, List<JsonView> objects, String... keys) {
+    private <T> void printTable(List<String> header, List<T> objects, Function<T, Stream<Object>> cells) {
         List<List<String>> rows = new ArrayList<>(List.of(header));
-        objects.forEach(object -> rows.add(
-                Stream.of(keys).map(key -> JsonFields.text(object, key)).toList()));
+        objects.forEach(object ->
+                rows.add(cells.apply(object).map(JsonFields::printable).toList()));
         TextTable.lines(rows).forEach(terminal.out()::println);
     }
 
-    private JsonView follow(JsonView started) throws IOException, InterruptedException {
-        JsonView run = started;
+    private RebalanceDetails follow(RebalanceDetails started) throws IOException, InterruptedException {
+        RebalanceDetails run = started;
         PollLoop.OutageLimit outage = terminal.outageLimit("the rebalance");
         String printed = "";
         while (isRunning(run)) {
-            JsonView move = run.at("Current");
-            if (move.has() && !JsonFields.text(move, "TaskID").equals(printed)) {
-                printed = JsonFields.text(move, "TaskID");
+            RebalanceDetails.Move move = run.current();
+            if (move != null && !move.taskId().equals(printed)) {
+                printed = move.taskId();
                 terminal.out()
-                        .println("Moving " + JsonFields.text(move, "Task") + " from " + JsonFields.text(move, "From")
-                                + " to " + JsonFields.text(move, "To") + ".");
+                        .println("Moving " + printable(move.task()) + " from " + printable(move.from()) + " to "
+                                + printable(move.to()) + ".");
             }
-            run = POLL.until(_ -> outage.attempt(() -> daemon.api().get(PATH)));
+            run = POLL.until(_ -> outage.attempt(() -> daemon.api().call(BalanceRoutes.STATUS.at())));
         }
         return run;
     }
 
-    private void finish(JsonView run) throws IOException {
-        List<String> failures = run.list("Failures").stream()
-                .map(failure -> JsonFields.message(failure, "Error"))
+    private void finish(RebalanceDetails run) throws IOException {
+        List<String> failures = run.failures().stream()
+                .map(failure -> printable(UserErrorText.clean(failure.error())))
                 .toList();
         if (!failures.isEmpty()) {
             throw new IOException("the rebalance is incomplete after " + moves(run) + ": " + String.join("\n", failures)
                     + "\nThe tasks of these services keep running where they are.");
         }
-        if (JsonFields.text(run, "State").equals("cancelled")) {
+        if (run.state() == RebalanceDetails.State.CANCELLED) {
             throw new IOException("the rebalance was cancelled after " + moves(run));
         }
         terminal.out().println("Rebalanced with " + moves(run) + ".");

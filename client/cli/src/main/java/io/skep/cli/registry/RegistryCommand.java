@@ -1,16 +1,19 @@
 package io.skep.cli.registry;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.registry.RegistryChange;
+import io.skep.apitypes.registry.RegistryOverview;
+import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
 import java.io.IOException;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -32,8 +35,6 @@ import picocli.CommandLine.Spec;
         footer = "skep registry up --pull-through docker.io",
         mixinStandardHelpOptions = true)
 public final class RegistryCommand implements Runnable {
-    private static final String PATH = "/skep/registry";
-
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -92,7 +93,7 @@ public final class RegistryCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             var _ = daemon.api()
-                    .post(PATH, Map.of("Enabled", true, "Port", port, "KeepDays", keepDays, "PullThrough", upstreams));
+                    .call(RegistryRoutes.CHANGE.at().withBody(RegistryChange.enable(port, keepDays, upstreams)));
             daemon.awaitApplied("registry");
             String name = "localhost:" + port + "/app:1";
             terminal.out().println("The registry is enabled. To use it, run on any manager:");
@@ -129,7 +130,7 @@ public final class RegistryCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            var _ = daemon.api().post(PATH, Map.of("Enabled", false, "RemoveImages", all));
+            var _ = daemon.api().call(RegistryRoutes.CHANGE.at().withBody(RegistryChange.disable(all)));
             daemon.awaitApplied("registry");
             terminal.out().println("The registry is disabled" + (all ? " and its images are removed." : "."));
             return CommandLine.ExitCode.OK;
@@ -156,35 +157,33 @@ public final class RegistryCommand implements Runnable {
 
         @Override
         public Integer call() throws IOException {
-            JsonView registry = daemon.api().get(PATH);
             if (format.isJson()) {
-                terminal.printJson(registry);
+                terminal.printJson(daemon.api().json(RegistryRoutes.STATUS.at()));
                 return CommandLine.ExitCode.OK;
             }
-
-            List<JsonView> images = registry.list("Images");
-            String managers = JsonFields.text(registry, "Managers");
+            RegistryOverview registry = daemon.api().call(RegistryRoutes.STATUS.at());
+            List<RegistryOverview.Image> images = registry.images();
             terminal.out()
                     .println(
-                            registry.flag("Enabled")
-                                    ? "localhost:" + JsonFields.text(registry, "Port") + " on every node"
+                            registry.enabled()
+                                    ? "localhost:" + registry.port() + " on every node"
                                     : "The registry is disabled; enable it with: skep registry up");
             int width = images.stream()
-                    .mapToInt(each -> JsonFields.text(each, "Name").length())
+                    .mapToInt(each -> printable(each.name()).length())
                     .max()
                     .orElse(0);
             String row = "%-" + Math.max(width, 20) + "s  %-12s  %-10s  %-20s  %s";
             terminal.out().println(row.formatted("IMAGE", "DIGEST", "SIZE", "PUSHED", "COPIES"));
-            for (JsonView image : images) {
-                long bytes = image.number("Size");
-                String digest = JsonFields.text(image, "Digest").replace("sha256:", "");
+            for (RegistryOverview.Image image : images) {
+                long bytes = image.size();
+                String digest = printable(image.digest()).replace("sha256:", "");
                 terminal.out()
                         .println(row.formatted(
-                                JsonFields.text(image, "Name"),
+                                printable(image.name()),
                                 digest.substring(0, Math.min(12, digest.length())),
                                 ByteSizes.format(bytes),
-                                JsonFields.text(image, "Pushed").replaceAll("\\..*Z$", "Z"),
-                                JsonFields.text(image, "Copies") + " of " + managers));
+                                image.pushed().truncatedTo(ChronoUnit.SECONDS),
+                                image.copies() + " of " + registry.managers()));
             }
             return CommandLine.ExitCode.OK;
         }
@@ -211,7 +210,7 @@ public final class RegistryCommand implements Runnable {
         @Override
         public Integer call() throws IOException {
             for (String name : names) {
-                var _ = daemon.api().post(PATH, Map.of("Remove", name));
+                var _ = daemon.api().call(RegistryRoutes.CHANGE.at().withBody(RegistryChange.removalOf(name)));
                 terminal.out().println(name);
             }
             return CommandLine.ExitCode.OK;

@@ -1,13 +1,13 @@
 package io.skep.cli.registry;
 
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.RestoredSnapshot;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -41,8 +41,13 @@ public final class RegistryRestoreCommand implements Callable<Integer> {
     }
 
     public static void restore(DaemonClient daemon, CommandContext terminal, @Nullable Instant at) throws IOException {
-        JsonView response = daemon.api().post("/skep/registry/restore", Map.of("At", at == null ? "" : at.toString()));
-        terminal.out().println("Restored the registry's images from " + ResponseText.describeSnapshot(response) + ".");
-        ResponseText.printWarnings(terminal, response);
+        RestoredSnapshot response = daemon.api()
+                .call(BackupRoutes.RESTORE_REGISTRY
+                        .at()
+                        .withBody(new RestoredSnapshot.Request(at == null ? "" : at.toString())));
+        terminal.out()
+                .println("Restored the registry's images from "
+                        + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
+        ResponseText.printWarnings(terminal, response.warnings());
     }
 }

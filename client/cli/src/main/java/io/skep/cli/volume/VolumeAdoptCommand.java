@@ -1,11 +1,12 @@
 package io.skep.cli.volume;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.volume.VolumeOwnership;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -40,9 +41,12 @@ final class VolumeAdoptCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView response = daemon.api().post(VolumeCommand.path(name) + "/adopt", Map.of("Node", node));
-        terminal.out().println("Volume " + name + " is pinned to node " + JsonFields.text(response, "Node") + ".");
-        VolumeCommand.printStaleCopies(terminal, name, response);
+        VolumeOwnership response = daemon.api()
+                .call(VolumeRoutes.ADOPT
+                        .at(VolumeCommand.checkedName(name))
+                        .withBody(new VolumeOwnership.Adoption(node)));
+        terminal.out().println("Volume " + name + " is pinned to node " + printable(response.node()) + ".");
+        VolumeCommand.printStaleCopies(terminal, name, response.staleCopies());
         return CommandLine.ExitCode.OK;
     }
 }

@@ -1,12 +1,13 @@
 package io.skep.cli.volume;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.RouteCall;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.transfer.TransferConnection;
-import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,8 +24,6 @@ import picocli.CommandLine.Spec;
         footer = "skep volume ls",
         mixinStandardHelpOptions = true)
 public final class VolumeCommand implements Runnable {
-    public static final String PATH = "/skep/volumes";
-
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -53,28 +52,30 @@ public final class VolumeCommand implements Runnable {
         spec.commandLine().usage(spec.commandLine().getOut());
     }
 
-    /** Returns the API path of a volume. */
-    public static String path(String name) throws IOException {
+    /** Rejects a name that would select another endpoint. */
+    static String checkedName(String name) throws IOException {
         if (name.isEmpty() || name.contains("/")) {
             throw new IOException("invalid volume name \"" + name + "\"; see \"skep volume ls\"");
         }
-        return PATH + "/" + ApiRequest.encode(name);
+        return name;
     }
 
     /** Starts an import or export, and prints the node's progress and warnings. */
-    static TransferConnection transfer(CommandContext terminal, DaemonClient daemon, String path) throws IOException {
+    static TransferConnection transfer(CommandContext terminal, DaemonClient daemon, RouteCall<?, ?, ?> call)
+            throws IOException {
         return TransferConnection.open(
                 daemon,
-                path,
+                call.uri(),
                 line -> terminal.out().println("  " + line),
                 text -> terminal.err().println("WARNING: " + text));
     }
 
-    static void printStaleCopies(CommandContext terminal, String name, JsonView response) {
-        for (String node : JsonFields.texts(response, "StaleCopies")) {
+    static void printStaleCopies(CommandContext terminal, String name, List<String> nodes) {
+        for (String node : nodes) {
             terminal.out()
-                    .println("Node " + node + " keeps a stale copy, which no task uses. Delete it with: skep volume rm "
-                            + name + " --node " + node);
+                    .println("Node " + printable(node)
+                            + " keeps a stale copy, which no task uses. Delete it with: skep volume rm " + name
+                            + " --node " + printable(node));
         }
     }
 }

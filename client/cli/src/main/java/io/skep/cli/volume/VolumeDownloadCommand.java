@@ -1,5 +1,7 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.common.ByteSizes;
 import io.skep.http.ApiClient;
@@ -55,7 +57,10 @@ final class VolumeDownloadCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         ApiClient api = source.api();
         try (EngineConnection connection = api.connect()) {
-            ApiExchange response = api.stream(connection, ApiRequest.get(source.uri("/files/content", path)));
+            RouteCall<?, ?, ?> call = VolumeFileRoutes.DOWNLOAD
+                    .at(VolumeCommand.checkedName(source.name()))
+                    .withQuery(source.file(path));
+            ApiExchange response = api.stream(connection, ApiRequest.of(call));
             if (destination.equals("-")) {
                 copy(response, new FileOutputStream(FileDescriptor.out));
             } else {

@@ -1,5 +1,8 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.volume.VolumeExportQuery;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.transfer.DirectoryDownload;
 import io.skep.cli.transfer.TransferConnection;
@@ -51,13 +54,13 @@ final class VolumeExportCommand implements Callable<Integer> {
         if (replace && node.isEmpty()) {
             throw new IOException("--replace needs --node; on this computer, move the directory away yourself");
         }
-        String path = VolumeCommand.path(name) + "/export";
+        RouteCall<?, ?, ?> call = VolumeRoutes.EXPORT
+                .at(VolumeCommand.checkedName(name))
+                .withQuery(new VolumeExportQuery(node, node.isEmpty() ? "" : directory, replace));
         if (node.isEmpty()) {
             DirectoryDownload.requireUsable(Path.of(directory));
-        } else {
-            path += options.queryOn(node) + "&replace=" + replace;
         }
-        try (TransferConnection transfer = VolumeCommand.transfer(terminal, options.daemon(), path)) {
+        try (TransferConnection transfer = VolumeCommand.transfer(terminal, options.daemon(), call)) {
             terminal.out().println("Exporting volume " + name + " to " + directory + ".");
             if (node.isEmpty()) {
                 Path root = Files.createDirectories(Path.of(directory)).toRealPath();

@@ -1,10 +1,11 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.volume.VolumeFileList;
+import io.skep.apitypes.volume.VolumeFileQuery;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.files.DirectoryPage;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
-import java.io.IOException;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -49,12 +50,11 @@ final class VolumeFileOptions {
         return name;
     }
 
-    String uri(String endpoint, String path) throws IOException {
-        return uri(name, endpoint, path, at, cluster);
+    VolumeFileQuery file(String path) {
+        return new VolumeFileQuery(path, at, cluster);
     }
 
-    static String uri(String volume, String endpoint, String path, String at, String cluster) throws IOException {
-        return VolumeCommand.path(volume) + endpoint + "?path=" + ApiRequest.encode(path) + "&at="
-                + ApiRequest.encode(at) + "&cluster=" + ApiRequest.encode(cluster);
+    VolumeFileList.Query page(String path, String after) {
+        return new VolumeFileList.Query(path, at, cluster, after, "", Integer.toString(DirectoryPage.LIMIT_MAX));
     }
 }

@@ -1,5 +1,7 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.volume.VolumeFileList;
+import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -7,8 +9,6 @@ import io.skep.cli.engine.ResponseText;
 import io.skep.common.ByteSizes;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonView;
-import io.skep.common.files.DirectoryPage;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,38 +48,40 @@ final class VolumeFilesCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         String after = "";
         do {
-            JsonView page = source.api()
-                    .get(source.uri("/files", path) + "&limit=" + DirectoryPage.LIMIT_MAX + "&after="
-                            + ApiRequest.encode(after));
+            JsonView json = source.api()
+                    .json(VolumeFileRoutes.LIST
+                            .at(VolumeCommand.checkedName(source.name()))
+                            .withQuery(source.page(path, after)));
+            VolumeFileList page = VolumeFileRoutes.LIST.response().read(json);
             if (format.isJson()) {
-                terminal.printJson(page);
+                terminal.printJson(json);
             } else {
                 print(page, after.isEmpty());
             }
-            after = page.text("Next");
+            after = page.next();
         } while (!after.isEmpty() && !terminal.out().checkError());
         return CommandLine.ExitCode.OK;
     }
 
-    private void print(JsonView page, boolean first) {
-        if (first && page.has("Snapshot")) {
-            terminal.err().println("Files in " + ResponseText.describeSnapshot(page) + ":");
+    private void print(VolumeFileList page, boolean first) {
+        if (first && page.time() != null) {
+            terminal.err().println("Files in " + ResponseText.describeSnapshot(page.snapshot(), page.time()) + ":");
         }
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("MODE", "OWNER", "SIZE", "MODIFIED", "NAME"));
-        for (JsonView entry : page.list("Entries")) {
-            String suffix = switch (entry.text("Type")) {
-                case "directory" -> "/";
-                case "symlink" -> entry.has("Target") ? " -> " + entry.text("Target") : " (symbolic link)";
-                case "special" -> " (special file)";
-                default -> "";
+        for (VolumeFileList.Entry entry : page.entries()) {
+            String suffix = switch (entry.type()) {
+                case DIRECTORY -> "/";
+                case SYMLINK -> entry.target().isEmpty() ? " (symbolic link)" : " -> " + entry.target();
+                case SPECIAL -> " (special file)";
+                case FILE, UNKNOWN -> "";
             };
             rows.add(List.of(
-                    entry.text("Mode"),
-                    entry.number("UID") + ":" + entry.number("GID"),
-                    suffix.isEmpty() ? ByteSizes.format(entry.number("Size")) : "-",
-                    entry.text("ModifiedAt"),
-                    ControlCharacters.escape(entry.text("Name") + suffix)));
+                    entry.mode(),
+                    entry.uid() + ":" + entry.gid(),
+                    suffix.isEmpty() ? ByteSizes.format(entry.size()) : "-",
+                    entry.modifiedAt(),
+                    ControlCharacters.escape(entry.name() + suffix)));
         }
         TextTable.lines(rows).stream().skip(first ? 0 : 1).forEach(terminal.out()::println);
     }

@@ -1,17 +1,21 @@
 package io.skep.cli.volume;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.json.QueryParameters;
+import io.skep.apitypes.volume.ImportedVolume;
+import io.skep.apitypes.volume.VolumeImportQuery;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.transfer.DirectoryUpload;
 import io.skep.cli.transfer.TransferConnection;
-import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -70,10 +74,11 @@ final class VolumeImportCommand implements Callable<Integer> {
             // A new volume is pinned to the manager that receives it.
             options.daemon().disableFailover();
         }
-        String path = VolumeCommand.path(name) + "/import";
-        String query = node.isEmpty() ? "?node=" + ApiRequest.encode(target) : options.queryOn(node);
-        String receipt;
-        try (TransferConnection transfer = VolumeCommand.transfer(terminal, options.daemon(), path + query)) {
+        RouteCall<?, ?, ?> call = VolumeRoutes.IMPORT
+                .at(VolumeCommand.checkedName(name))
+                .withQuery(node.isEmpty() ? new VolumeImportQuery(target, "") : new VolumeImportQuery(node, directory));
+        ImportedVolume.Receipt receipt;
+        try (TransferConnection transfer = VolumeCommand.transfer(terminal, options.daemon(), call)) {
             terminal.out().println("Importing " + directory + " into volume " + name + ".");
             if (node.isEmpty()) {
                 new DirectoryUpload(
@@ -82,7 +87,8 @@ final class VolumeImportCommand implements Callable<Integer> {
                                 line -> terminal.out().println("  " + line))
                         .run();
             }
-            receipt = transfer.awaitEnd();
+            receipt = QueryParameters.parse(
+                    ImportedVolume.Receipt.class, new QueryStringDecoder(transfer.awaitEnd(), false).parameters());
         } catch (AccessDeniedException e) {
             throw new IOException("failed to read " + e.getFile()
                     + ": permission denied; run the command as root, or with --node if the directory is on a node");
@@ -90,15 +96,16 @@ final class VolumeImportCommand implements Callable<Integer> {
             throw new IOException(e.getFile()
                     + " vanished during the import; stop the application that writes to it, and repeat the command");
         }
-        JsonView result = options.daemon().api().post(path + "/commit?" + receipt, Map.of());
+        ImportedVolume result =
+                options.daemon().api().call(VolumeRoutes.COMMIT_IMPORT.at(name).withQuery(receipt));
         terminal.out()
-                .println("Imported and verified. Volume " + name + " is pinned to node "
-                        + JsonFields.text(result, "Node") + ".");
-        String replaced = JsonFields.text(result, "Replaced");
+                .println("Imported and verified. Volume " + name + " is pinned to node " + printable(result.node())
+                        + ".");
+        String replaced = printable(result.replaced());
         if (!replaced.isEmpty()) {
             terminal.out().println("Its former data is kept. Delete it with: skep volume rm " + replaced);
         }
-        VolumeCommand.printStaleCopies(terminal, name, result);
+        VolumeCommand.printStaleCopies(terminal, name, result.staleCopies());
         return CommandLine.ExitCode.OK;
     }
 }

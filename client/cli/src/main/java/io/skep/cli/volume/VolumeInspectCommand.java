@@ -1,5 +1,7 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.JsonOnlyOption;
 import io.skep.cli.engine.DaemonClient;
@@ -36,7 +38,10 @@ final class VolumeInspectCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         for (String name : names) {
-            terminal.printJson(daemon.api().get(VolumeCommand.path(name) + "?size=1"));
+            terminal.printJson(daemon.api()
+                    .json(VolumeRoutes.INSPECT
+                            .at(VolumeCommand.checkedName(name))
+                            .withQuery(new VolumeDetails.Query(true))));
         }
         return CommandLine.ExitCode.OK;
     }

@@ -1,5 +1,12 @@
 package io.skep.cli.volume;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.volume.ClusterVolumeList;
+import io.skep.apitypes.volume.ReplicationDetails;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -7,12 +14,12 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
 import java.io.IOException;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,54 +59,61 @@ final class VolumeListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView response = daemon.api().get(VolumeCommand.PATH + "?all=" + all + "&size=" + !noSize);
+        var call = VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(all, !noSize));
         if (json || format.isJson()) {
-            terminal.printJson(response);
+            terminal.printJson(daemon.api().json(call));
             return CommandLine.ExitCode.OK;
         }
+        ClusterVolumeList response = daemon.api().call(call);
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("NAME", "KIND", "NODE", "STATUS", "SIZE", "SERVICES", "LAST BACKUP", "PATH"));
-        for (JsonView volume : response.list("Volumes")) {
-            List<JsonView> copies = new ArrayList<>(volume.list("Copies"));
-            if (volume.has("NodeID") && volume.text("NodeID").isEmpty() && !volume.flag("Ambiguous")) {
-                copies.addFirst(new JsonView(Map.of("Node", NONE, "NodeID", "", "Status", "unassigned")));
-            } else if (volume.text("Kind").equals("shared")) {
+        for (VolumeDetails volume : response.volumes()) {
+            if ("".equals(volume.nodeId()) && !Boolean.TRUE.equals(volume.ambiguous())) {
+                rows.add(row(volume, NONE, "", "unassigned", null));
+            } else if (volume.kind() == VolumeDetails.Kind.SHARED) {
                 // No node has a copy of it. The row names its latest writer.
-                copies.addFirst(new JsonView(Map.of(
-                        "Node",
-                        JsonFields.text(volume, "Node"),
-                        "NodeID",
-                        JsonFields.text(volume, "NodeID"),
-                        "Status",
-                        volume.has("Hold") ? "held" : "current")));
+                rows.add(row(
+                        volume,
+                        volume.ownerName(),
+                        volume.ownerId(),
+                        volume.hold() != null ? "held" : "current",
+                        null));
             }
-            copies.forEach(copy -> rows.add(row(volume, copy)));
+            for (VolumeDetails.Copy copy : volume.copies()) {
+                rows.add(row(volume, copy.node(), copy.nodeId(), JsonEnums.name(copy.status()), copy.size()));
+            }
         }
         TextTable.lines(rows).forEach(terminal.out()::println);
-        ResponseText.printWarnings(terminal, response);
+        ResponseText.printWarnings(terminal, response.warnings());
         return CommandLine.ExitCode.OK;
     }
 
-    private static List<String> row(JsonView volume, JsonView copy) {
-        boolean used =
-                !volume.has("NodeID") || JsonFields.text(volume, "NodeID").equals(JsonFields.text(copy, "NodeID"));
-        List<String> services = new ArrayList<>(JsonFields.texts(volume, "Services"));
-        volume.list("Mounts").stream()
-                .filter(mount -> !mount.flag("InUse"))
-                .map(mount -> "(" + JsonFields.text(mount, "Service") + ")")
+    private static List<String> row(
+            VolumeDetails volume, String node, String nodeId, String status, @Nullable Long sizeBytes) {
+        boolean used = volume.nodeId() == null || volume.nodeId().equals(nodeId);
+        ReplicationDetails replication = volume.replication();
+        boolean replicated = replication != null
+                && replication.state() != ReplicationDetails.State.OFF
+                && replication.state() != ReplicationDetails.State.CONVERTING;
+        List<String> services = new ArrayList<>(
+                volume.services().stream().map(JsonFields::printable).toList());
+        volume.mounts().stream()
+                .filter(mount -> !mount.inUse())
+                .map(mount -> "(" + printable(mount.service()) + ")")
                 .distinct()
                 .forEach(services::add);
         return List.of(
-                JsonFields.text(volume, "Name"),
-                volume.text("Replication", "State").matches("|off|converting")
-                        ? JsonFields.text(volume, "Kind")
-                        : "replicated",
-                JsonFields.text(copy, "Node"),
-                JsonFields.text(copy, "Status"),
-                copy.has("Size") ? ByteSizes.format(copy.number("Size")) : NONE,
+                printable(volume.name()),
+                replicated ? "replicated" : JsonEnums.name(volume.kind()),
+                printable(node),
+                status,
+                sizeBytes != null ? ByteSizes.format(sizeBytes) : NONE,
                 used && !services.isEmpty() ? String.join(",", services) : NONE,
-                used && volume.has("LastBackup")
-                        ? JsonFields.text(volume.at("LastBackup"), "Time").replaceAll("\\..*Z$", "Z")
+                used && volume.lastBackup() != null
+                        ? volume.lastBackup()
+                                .time()
+                                .truncatedTo(ChronoUnit.SECONDS)
+                                .toString()
                         : NONE,
                 VolumePaths.describe(volume));
     }

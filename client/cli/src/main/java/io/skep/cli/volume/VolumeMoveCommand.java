@@ -1,19 +1,19 @@
 package io.skep.cli.volume;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.volume.MoveDetails;
+import io.skep.apitypes.volume.VolumeMoveRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -77,47 +77,45 @@ final class VolumeMoveCommand implements Callable<Integer> {
         if (cancel ? !node.isEmpty() || keep != null || detach : node.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "specify either --to NODE, or --cancel alone");
         }
-        String path = VolumeCommand.path(name) + "/move";
+        String volume = VolumeCommand.checkedName(name);
         if (cancel) {
-            JsonView move = daemon.api().delete(path);
+            MoveDetails move = daemon.api().call(VolumeMoveRoutes.CANCEL.at(volume));
             terminal.out()
                     .println("Cancelled the move. " + volumes(move, "Volume", " stays", " stay") + " on node "
-                            + JsonFields.text(move, "From") + ".");
+                            + printable(move.from()) + ".");
             return CommandLine.ExitCode.OK;
         }
-        Map<String, Object> request = new HashMap<>(Map.of("Node", node));
-        if (keep != null) {
-            request.put("Retention", TimeUnit.NANOSECONDS.convert(keep));
-        }
-        JsonView move = daemon.api().post(path, request);
+        MoveDetails.Request request =
+                new MoveDetails.Request(node, keep == null ? null : TimeUnit.NANOSECONDS.convert(keep));
+        MoveDetails move = daemon.api().call(VolumeMoveRoutes.START.at(volume).withBody(request));
         terminal.out()
-                .println("Moving " + volumes(move, "volume", "", "") + " from " + JsonFields.text(move, "From") + " to "
-                        + JsonFields.text(move, "To") + ".");
-        return detach ? CommandLine.ExitCode.OK : finish(follow(path, move));
+                .println("Moving " + volumes(move, "volume", "", "") + " from " + printable(move.from()) + " to "
+                        + printable(move.to()) + ".");
+        return detach ? CommandLine.ExitCode.OK : finish(follow(move));
     }
 
-    private static String volumes(JsonView move, String noun, String singular, String plural) {
-        List<String> names = JsonFields.texts(move, "Volumes");
+    private static String volumes(MoveDetails move, String noun, String singular, String plural) {
+        List<String> names = move.volumes().stream().map(JsonFields::printable).toList();
         return names.size() == 1
                 ? noun + " " + names.getFirst() + singular
                 : noun + "s " + String.join(", ", names) + plural;
     }
 
     /** Prints each new status, and returns the move when it has ended. */
-    private JsonView follow(String path, JsonView started) throws IOException, InterruptedException {
-        JsonView move = started;
+    private MoveDetails follow(MoveDetails started) throws IOException, InterruptedException {
+        MoveDetails move = started;
         PollLoop.OutageLimit outage = terminal.outageLimit("the move");
         String printed = "";
-        while (!List.of("completed", "failed", "cancelled").contains(JsonFields.text(move, "Phase"))) {
-            String message = JsonFields.text(move, "Message");
+        while (!move.hasEnded()) {
+            String message = printable(move.message());
             if (!message.equals(printed)) {
                 terminal.out().println("  " + message);
                 printed = message;
             }
-            String nextChange = path + "?after=" + ApiRequest.encode(JsonFields.text(move, "Version"));
+            var nextChange = VolumeMoveRoutes.INSPECT.at(name).withQuery(new MoveDetails.Query(move.version()));
             move = PollLoop.every(Duration.ofSeconds(1))
-                    .until(_ -> outage.attempt(() -> daemon.api().get(nextChange)));
-            if (!JsonFields.text(move, "ID").equals(JsonFields.text(started, "ID"))) {
+                    .until(_ -> outage.attempt(() -> daemon.api().call(nextChange)));
+            if (!move.id().equals(started.id())) {
                 throw new IOException(
                         "this move has ended and another has started; see \"skep volume inspect " + name + "\"");
             }
@@ -125,25 +123,24 @@ final class VolumeMoveCommand implements Callable<Integer> {
         return move;
     }
 
-    private int finish(JsonView move) throws IOException, InterruptedException {
-        String source = JsonFields.text(move, "From");
-        String phase = JsonFields.text(move, "Phase");
-        if (!phase.equals("completed")) {
-            throw new IOException(
-                    "the move " + (phase.equals("cancelled") ? "was " : "") + JsonFields.text(move, "Message") + "\n"
-                            + volumes(move, "Volume", " stays", " stay") + " on node " + source + ".");
+    private int finish(MoveDetails move) throws IOException, InterruptedException {
+        String source = printable(move.from());
+        if (move.phase() != MoveDetails.Phase.COMPLETED) {
+            throw new IOException("the move " + (move.phase() == MoveDetails.Phase.CANCELLED ? "was " : "")
+                    + printable(move.message()) + "\n" + volumes(move, "Volume", " stays", " stay") + " on node "
+                    + source + ".");
         }
-        terminal.out().println("Moved " + volumes(move, "volume", "", "") + " to " + JsonFields.text(move, "To") + ".");
-        if (move.number("Retention") > 0) {
-            Instant expiry =
-                    Instant.parse(JsonFields.text(move, "PhaseStartedAt")).plusNanos(move.number("Retention"));
+        terminal.out().println("Moved " + volumes(move, "volume", "", "") + " to " + printable(move.to()) + ".");
+        if (move.retention() > 0) {
+            Instant expiry = move.phaseStartedAt().plusNanos(move.retention());
             terminal.out()
                     .println("Node " + source + " keeps the old data until " + expiry.truncatedTo(ChronoUnit.SECONDS)
                             + ". To delete it now:");
-            JsonFields.texts(move, "Volumes")
+            move.volumes().stream()
+                    .map(JsonFields::printable)
                     .forEach(each -> terminal.out().println("  skep volume rm " + each + " --node " + source));
         }
-        VolumeTasks.awaitOrWarn(terminal, daemon, JsonFields.texts(move, "Volumes"));
+        VolumeTasks.awaitOrWarn(terminal, daemon, move.volumes());
         return CommandLine.ExitCode.OK;
     }
 }

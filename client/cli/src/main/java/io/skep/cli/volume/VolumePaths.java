@@ -1,7 +1,12 @@
 package io.skep.cli.volume;
 
-import io.skep.cli.engine.JsonFields;
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -9,13 +14,21 @@ import java.util.stream.Stream;
 public final class VolumePaths {
     private VolumePaths() {}
 
-    /** Returns the mount targets, after the path in the project or on the host as in a Compose file. */
     public static String describe(JsonView volume) {
-        String targets = volume.list("Mounts").stream()
-                .map(mount -> JsonFields.text(mount, "Target"))
+        try {
+            return describe(VolumeRoutes.INSPECT.response().read(volume));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns the mount targets, after the path in the project or on the host as in a Compose file. */
+    public static String describe(VolumeDetails volume) {
+        String targets = volume.mounts().stream()
+                .map(mount -> printable(mount.target()))
                 .distinct()
                 .collect(Collectors.joining(","));
-        String path = Stream.of(volume.text("ProjectPath"), volume.text("HostPath"), targets)
+        String path = Stream.of(volume.projectPath(), volume.hostPath(), targets)
                 .filter(part -> !part.isEmpty())
                 .collect(Collectors.joining(":"));
         return path.isEmpty() ? "-" : path;

@@ -1,13 +1,16 @@
 package io.skep.cli.volume;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.volume.VolumePolicyStatus;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
-import io.skep.common.JsonView;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -26,8 +29,6 @@ import picocli.CommandLine.Parameters;
         footer = "skep volume policy pinned",
         mixinStandardHelpOptions = true)
 final class VolumePolicyCommand implements Callable<Integer> {
-    private static final String PATH = "/skep/volume-policy";
-
     private final CommandContext terminal;
 
     @Mixin
@@ -45,24 +46,25 @@ final class VolumePolicyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView response =
-                policy == null ? daemon.api().get(PATH) : daemon.api().post(PATH, Map.of("Policy", policy));
+        RouteCall<?, ?, VolumePolicyStatus> call = policy == null
+                ? VolumeRoutes.POLICY.at()
+                : VolumeRoutes.SET_POLICY.at().withBody(new VolumePolicyStatus.Change(policy));
         if (format.isJson()) {
-            terminal.printJson(response);
+            terminal.printJson(daemon.api().json(call));
             return CommandLine.ExitCode.OK;
         }
+        VolumePolicyStatus response = daemon.api().call(call);
 
-        terminal.out().println(JsonFields.text(response, "Policy"));
+        terminal.out().println(JsonEnums.name(response.policy()));
         if (policy != null) {
-            for (JsonView volume : response.list("Volumes")) {
-                String node = JsonFields.text(volume, "Node");
-                if (!node.isEmpty() && !volume.flag("Ambiguous")) {
-                    terminal.out()
-                            .println("Volume " + JsonFields.text(volume, "Name") + " is pinned to node " + node + ".");
+            for (VolumePolicyStatus.Volume volume : response.volumes()) {
+                String node = printable(volume.node());
+                if (!node.isEmpty() && !volume.ambiguous()) {
+                    terminal.out().println("Volume " + printable(volume.name()) + " is pinned to node " + node + ".");
                 }
             }
         }
-        ResponseText.printWarnings(terminal, response);
+        ResponseText.printWarnings(terminal, response.warnings());
         return CommandLine.ExitCode.OK;
     }
 }

@@ -1,13 +1,13 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.volume.StackDataRoutes;
+import io.skep.apitypes.volume.VolumeOwnership;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -46,18 +46,20 @@ final class VolumeReleaseCommand implements Callable<Integer> {
 
     private void release(String name) throws IOException {
         if (name.startsWith("/")) {
-            JsonView response = daemon.api().post("/skep/data/release?path=" + ApiRequest.encode(name), Map.of());
+            VolumeOwnership response =
+                    daemon.api().call(StackDataRoutes.RELEASE.at().withQuery(new VolumeOwnership.PathQuery(name)));
             terminal.out().println("Host path " + name + " is released: no task waits for its data.");
-            JsonFields.texts(response, "StaleCopies")
+            response.staleCopies().stream()
+                    .map(JsonFields::printable)
                     .forEach(node -> terminal.out().println("Node " + node + " keeps its files."));
             return;
         }
-        JsonView response = daemon.api().post(VolumeCommand.path(name) + "/release", Map.of());
+        VolumeOwnership response = daemon.api().call(VolumeRoutes.RELEASE.at(VolumeCommand.checkedName(name)));
         terminal.out()
                 .println("Volume " + name + " is released: "
-                        + (response.flag("Unpinned")
+                        + (response.unpinned()
                                 ? "no task waits for its data."
                                 : "its next task starts with an empty volume."));
-        VolumeCommand.printStaleCopies(terminal, name, response);
+        VolumeCommand.printStaleCopies(terminal, name, response.staleCopies());
     }
 }

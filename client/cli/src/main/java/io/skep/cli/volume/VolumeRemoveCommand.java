@@ -1,9 +1,12 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.volume.RemovedData;
+import io.skep.apitypes.volume.StackDataRoutes;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -51,12 +54,14 @@ final class VolumeRemoveCommand implements Callable<Integer> {
         if (node != null && node.isEmpty()) {
             throw new IOException("--node is empty; name a node, or omit the option");
         }
-        String query = "?force=" + force + (node == null ? "" : "&node=" + ApiRequest.encode(node));
+        String holder = node == null ? "" : node;
         for (String name : names) {
-            String path = name.startsWith("/")
-                    ? "/skep/data" + query + "&path=" + ApiRequest.encode(name)
-                    : VolumeCommand.path(name) + query;
-            ResponseText.printWarnings(terminal, daemon.api().delete(path));
+            RouteCall<?, ?, RemovedData> call = name.startsWith("/")
+                    ? StackDataRoutes.FORGET.at().withQuery(new RemovedData.PathQuery(name, holder))
+                    : VolumeRoutes.REMOVE
+                            .at(VolumeCommand.checkedName(name))
+                            .withQuery(new RemovedData.VolumeQuery(holder, force));
+            ResponseText.printWarnings(terminal, daemon.api().call(call).warnings());
             terminal.out().println(name);
         }
         return CommandLine.ExitCode.OK;

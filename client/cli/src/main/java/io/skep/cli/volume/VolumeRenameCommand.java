@@ -1,16 +1,17 @@
 package io.skep.cli.volume;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.volume.RenameDetails;
+import io.skep.apitypes.volume.StartedRename;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
-import io.skep.http.ApiRequest;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -46,42 +47,44 @@ final class VolumeRenameCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        String path = VolumeCommand.path(from) + "/rename";
-        JsonView started = daemon.api().post(path, Map.of("Name", to));
-        String status = path + "?id=" + ApiRequest.encode(started.text("ID")) + "&to=" + ApiRequest.encode(to);
+        StartedRename started = daemon.api()
+                .call(VolumeRoutes.RENAME.at(VolumeCommand.checkedName(from)).withBody(new StartedRename.Request(to)));
+        var status = VolumeRoutes.RENAME_STATUS.at(from).withQuery(new RenameDetails.Query(started.id(), to));
         PollLoop.OutageLimit outage = terminal.outageLimit("the rename");
-        JsonView rename = PollLoop.every(Duration.ofMillis(200))
-                .until(_ -> outage.attempt(() -> daemon.api().get(status))
-                        .filter(each -> each.text("Phase").matches("completed|failed") || each.flag("NodeDown")));
-        if (!rename.text("Replaced").isEmpty()) {
+        RenameDetails rename = PollLoop.every(Duration.ofMillis(200))
+                .until(_ -> outage.attempt(() -> daemon.api().call(status))
+                        .filter(each -> each.phase() == RenameDetails.Phase.COMPLETED
+                                || each.phase() == RenameDetails.Phase.FAILED
+                                || each.nodeDown()));
+        if (!rename.replaced().isEmpty()) {
             terminal.out()
                     .println("The former data of " + to + " is kept. Delete it with: skep volume rm "
-                            + rename.text("Replaced"));
+                            + rename.replaced());
         }
-        switch (rename.text("Phase")) {
-            case "completed" -> printResult(rename, started.flag("HasBackups"));
-            case "failed" -> throw new IOException("failed to rename volume " + from + ": " + rename.text("Error"));
+        switch (rename.phase()) {
+            case COMPLETED -> printResult(rename, started.hasBackups());
+            case FAILED -> throw new IOException("failed to rename volume " + from + ": " + rename.error());
             default ->
-                throw new IOException("node " + JsonFields.text(rename, "Node") + " went down during the rename; both"
+                throw new IOException("node " + printable(rename.node()) + " went down during the rename; both"
                         + " volumes stay held until it returns and completes it, or is removed");
         }
         return CommandLine.ExitCode.OK;
     }
 
-    private void printResult(JsonView rename, boolean hasBackups) {
+    private void printResult(RenameDetails rename, boolean hasBackups) {
         PrintWriter out = terminal.out();
-        out.println("Renamed volume " + from + " to " + to + " on node " + JsonFields.text(rename, "Node") + ".");
-        List<String> restarting = JsonFields.texts(rename.at("To"), "Services");
+        out.println("Renamed volume " + from + " to " + to + " on node " + printable(rename.node()) + ".");
+        List<String> restarting = rename.to().services();
         if (!restarting.isEmpty()) {
-            out.println("The tasks of " + String.join(", ", restarting) + " are restarting on the data.");
+            out.println("The tasks of " + printable(String.join(", ", restarting)) + " are restarting on the data.");
         }
-        List<String> waiting = JsonFields.texts(rename.at("From"), "Services");
+        List<String> waiting = rename.from().services();
         if (!waiting.isEmpty()) {
-            out.println("The tasks of " + String.join(", ", waiting) + " mount " + from
+            out.println("The tasks of " + printable(String.join(", ", waiting)) + " mount " + from
                     + ", and stay stopped. Deploy the new name, or remove the service.");
         }
-        VolumeCommand.printStaleCopies(terminal, to, rename.at("To"));
-        VolumeCommand.printStaleCopies(terminal, from, rename.at("From"));
+        VolumeCommand.printStaleCopies(terminal, to, rename.to().staleCopies());
+        VolumeCommand.printStaleCopies(terminal, from, rename.from().staleCopies());
         if (hasBackups) {
             out.println("Earlier backups keep the name " + from + ". Back up the new name with: skep backup run " + to);
         }

@@ -1,9 +1,13 @@
 package io.skep.cli.volume;
 
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.volume.ReplicationDetails;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeReplicationRoutes;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.PollLoop;
 import java.io.IOException;
@@ -70,27 +74,26 @@ final class VolumeReplicateCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "specify either volume names, or --stack STACK");
         }
         List<String> volumes = names.isEmpty() ? volumesOfStack() : names;
+        var change = undo ? VolumeReplicationRoutes.DISABLE : VolumeReplicationRoutes.ENABLE;
         for (String name : volumes) {
-            var _ = undo ? daemon.api().delete(path(name)) : daemon.api().post(path(name), Map.of());
+            var _ = daemon.api().call(change.at(VolumeCommand.checkedName(name)));
         }
         if (detach) {
             return CommandLine.ExitCode.OK;
         }
         List<String> failures = new ArrayList<>();
-        Map<String, JsonView> results = new LinkedHashMap<>();
+        Map<String, ReplicationDetails> results = new LinkedHashMap<>();
         for (String name : volumes) {
             results.put(name, follow(name));
         }
         for (String name : volumes) {
             // What keeps one volume from failing over may have been another one's sync.
-            JsonView result = volumes.size() == 1
-                    ? Objects.requireNonNull(results.get(name))
-                    : daemon.api().get(path(name));
+            ReplicationDetails result = volumes.size() == 1 ? Objects.requireNonNull(results.get(name)) : inspect(name);
             if (isDone(result)) {
                 print(name, result);
             } else {
                 failures.add("volume " + name + (undo ? " is still replicated: " : " has no second copy: ")
-                        + JsonFields.text(result, "Message"));
+                        + printable(result.message()));
             }
         }
         if (!failures.isEmpty()) {
@@ -100,8 +103,8 @@ final class VolumeReplicateCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private static String path(String name) throws IOException {
-        return VolumeCommand.path(name) + "/replication";
+    private ReplicationDetails inspect(String name) throws IOException {
+        return daemon.api().call(VolumeReplicationRoutes.INSPECT.at(name));
     }
 
     private List<String> volumesOfStack() throws IOException {
@@ -110,11 +113,11 @@ final class VolumeReplicateCommand implements Callable<Integer> {
                         service.text("Spec", "Labels", StackModel.NAMESPACE).equals(stack))
                 .map(service -> service.text("Spec", "Name"))
                 .toList();
-        List<String> found = daemon.api().get(VolumeCommand.PATH).list("Volumes").stream()
-                .filter(volume -> volume.text("Kind").equals("pinned")
-                        && volume.text("HostPath").isEmpty()
-                        && volume.strings("Services").stream().anyMatch(services::contains))
-                .map(volume -> volume.text("Name"))
+        List<String> found = daemon.api().call(VolumeRoutes.LIST.at()).volumes().stream()
+                .filter(volume -> volume.kind() == VolumeDetails.Kind.PINNED
+                        && volume.hostPath().isEmpty()
+                        && volume.services().stream().anyMatch(services::contains))
+                .map(VolumeDetails::name)
                 .toList();
         if (found.isEmpty()) {
             throw new IOException("stack " + stack + " mounts no pinned volume; see \"skep volume ls\"");
@@ -122,25 +125,26 @@ final class VolumeReplicateCommand implements Callable<Integer> {
         return found;
     }
 
-    private boolean isDone(JsonView state) {
+    private boolean isDone(ReplicationDetails state) {
         return undo
-                ? state.text("State").equals("off")
-                : state.text("State").equals("in-sync") || state.text("Primary").isEmpty();
+                ? state.state() == ReplicationDetails.State.OFF
+                : state.state() == ReplicationDetails.State.IN_SYNC
+                        || state.primary().isEmpty();
     }
 
     /** Prints each new status, and returns the last one. */
-    private JsonView follow(String name) throws IOException, InterruptedException {
+    private ReplicationDetails follow(String name) throws IOException, InterruptedException {
         PollLoop.OutageLimit outage = terminal.outageLimit("the conversion");
         Set<String> printed = new HashSet<>();
         return PollLoop.every(POLL_INTERVAL)
-                .until(_ -> outage.attempt(() -> daemon.api().get(path(name))).filter(state -> {
+                .until(_ -> outage.attempt(() -> inspect(name)).filter(state -> {
                     boolean withoutStandby = !undo
-                            && state.text("State").equals("alone")
-                            && state.text("StandbyID").isEmpty();
-                    if (isDone(state) || state.has("Error") || withoutStandby || state.flag("Wanted") == undo) {
+                            && state.state() == ReplicationDetails.State.ALONE
+                            && state.standbyId().isEmpty();
+                    if (isDone(state) || !state.error().isEmpty() || withoutStandby || state.wanted() == undo) {
                         return true;
                     }
-                    String message = JsonFields.text(state, "Message");
+                    String message = printable(state.message());
                     if (printed.add(message)) {
                         terminal.out().println(name + ": " + message);
                     }
@@ -148,18 +152,18 @@ final class VolumeReplicateCommand implements Callable<Integer> {
                 }));
     }
 
-    private void print(String name, JsonView state) {
+    private void print(String name, ReplicationDetails state) {
         if (undo) {
             terminal.out().println("Volume " + name + " is not replicated.");
-        } else if (state.text("Primary").isEmpty()) {
+        } else if (state.primary().isEmpty()) {
             terminal.out().println("Volume " + name + " has no data yet, and is replicated from its first task on.");
         } else {
             terminal.out()
-                    .println("Volume " + name + " is replicated from " + JsonFields.text(state, "Primary") + " to "
-                            + JsonFields.text(state, "Standby") + ".");
+                    .println("Volume " + name + " is replicated from " + printable(state.primary()) + " to "
+                            + printable(state.standby()) + ".");
         }
-        if (state.has("Obstacle")) {
-            terminal.err().println("WARNING: it would not fail over by itself: " + JsonFields.text(state, "Obstacle"));
+        if (!state.obstacle().isEmpty()) {
+            terminal.err().println("WARNING: it would not fail over by itself: " + printable(state.obstacle()));
         }
     }
 }

@@ -1,15 +1,19 @@
 package io.skep.cli.volume;
 
-import io.netty.handler.codec.http.QueryStringEncoder;
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.VolumeRestorePreview;
+import io.skep.apitypes.backup.VolumeRestoreReport;
+import io.skep.apitypes.volume.RestoredVolumeFile;
+import io.skep.apitypes.volume.VolumeFileQuery;
+import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
-import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -71,19 +75,15 @@ final class VolumeRestoreCommand implements Callable<Integer> {
             return CommandLine.ExitCode.OK;
         }
         warnAboutTarget();
-        JsonView response = daemon.api()
-                .post(
-                        VolumeCommand.path(name) + "/restore",
-                        Map.of(
-                                "Node",
-                                node,
-                                "At",
-                                at.equals(VolumeFileOptions.BackupTime.LATEST) ? "" : at,
-                                "Cluster",
-                                cluster));
+        VolumeRestoreReport.Request request = new VolumeRestoreReport.Request(
+                node, at.equals(VolumeFileOptions.BackupTime.LATEST) ? "" : at, cluster);
+        VolumeRestoreReport response = daemon.api()
+                .call(BackupRoutes.RESTORE_VOLUME
+                        .at(VolumeCommand.checkedName(name))
+                        .withBody(request));
         terminal.out()
-                .println("Restored volume " + name + " on node " + JsonFields.text(response, "Node") + " from "
-                        + ResponseText.describeSnapshot(response) + ".");
+                .println("Restored volume " + name + " on node " + printable(response.node()) + " from "
+                        + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
         VolumeTasks.awaitOrWarn(terminal, daemon, List.of(name));
         return CommandLine.ExitCode.OK;
     }
@@ -92,14 +92,16 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         if (!node.isEmpty()) {
             throw new IOException("--path restores into the live volume, wherever that is; omit --to");
         }
-        JsonView response =
-                daemon.api().post(VolumeFileOptions.uri(name, "/files/restore", file, at, cluster), Map.of());
+        RestoredVolumeFile response = daemon.api()
+                .call(VolumeFileRoutes.RESTORE
+                        .at(VolumeCommand.checkedName(name))
+                        .withQuery(new VolumeFileQuery(file, at, cluster)));
         terminal.out()
-                .println("Restored " + file + " in volume " + name + " from " + ResponseText.describeSnapshot(response)
-                        + ".");
-        if (response.has("Replaced")) {
+                .println("Restored " + file + " in volume " + name + " from "
+                        + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
+        if (!response.replaced().isEmpty()) {
             terminal.out()
-                    .println("The former version is " + response.text("Replaced")
+                    .println("The former version is " + response.replaced()
                             + "; a process that has it open uses it until it restarts.");
         }
     }
@@ -108,10 +110,11 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         if (node.isEmpty()) {
             return;
         }
-        QueryStringEncoder request = new QueryStringEncoder(VolumeCommand.path(name) + "/restore");
-        request.addParam("node", node);
+        var preview = BackupRoutes.PREVIEW_VOLUME_RESTORE
+                .at(VolumeCommand.checkedName(name))
+                .withQuery(new VolumeRestorePreview.Query(node));
         try {
-            ResponseText.printWarnings(terminal, daemon.api().get(request.toString()));
+            ResponseText.printWarnings(terminal, daemon.api().call(preview).warnings());
             terminal.err().flush();
         } catch (IOException _) {
             // Skep 0.2 has no preview, and the restore itself reports any other cause.

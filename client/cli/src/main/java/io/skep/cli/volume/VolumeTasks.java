@@ -1,5 +1,7 @@
 package io.skep.cli.volume;
 
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
@@ -53,7 +55,10 @@ final class VolumeTasks {
         try {
             Set<String> services = new TreeSet<>();
             for (String volume : volumes) {
-                services.addAll(api.find(VolumeCommand.path(volume)).strings("Services"));
+                VolumeDetails details = api.find(VolumeRoutes.INSPECT.at(volume));
+                if (details != null) {
+                    services.addAll(details.services());
+                }
             }
             Instant start = clock.instant();
             return PollLoop.every(POLL_INTERVAL).until(_ -> {

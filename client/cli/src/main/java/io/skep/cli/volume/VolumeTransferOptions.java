@@ -1,7 +1,6 @@
 package io.skep.cli.volume;
 
 import io.skep.cli.engine.DaemonClient;
-import io.skep.http.ApiRequest;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
@@ -26,10 +25,5 @@ final class VolumeTransferOptions {
 
     String directory() {
         return directory;
-    }
-
-    /** Returns the query that names the directory on a node. */
-    String queryOn(String node) {
-        return "?node=" + ApiRequest.encode(node) + "&path=" + ApiRequest.encode(directory);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,8 +31,8 @@ class VolumeTasksTest {
                         new ApiClient.Limits(0, null, Duration.ZERO),
                         (_, status, _) -> new ApiStatusException(status, "")) {
                     @Override
-                    public JsonView find(String path) throws IOException {
-                        if (path.equals("/skep/volumes/data")) {
+                    public JsonView send(ApiRequest request) throws IOException {
+                        if (request.path().equals("/skep/volumes/data")) {
                             return new JsonView(Map.of("Services", List.of("db")));
                         }
                         if (statuses.isEmpty()) {

@@ -52,6 +52,12 @@ public final class NodeRequests {
                 .read(response.isEmpty() ? JsonView.EMPTY : JsonView.read(response.toByteArray()));
     }
 
+    /** Calls a route whose request and response are not JSON. */
+    public static ByteString send(ClusterAccess cluster, Node node, RouteCall<?, ?, ?> call, ByteString body)
+            throws IOException, InterruptedException {
+        return send(cluster, node, call.route().method(), call.uri(), body);
+    }
+
     /** Returns the body of a successful response. It has no timeout; interrupt the thread to cancel it. */
     public static ByteString send(ClusterAccess cluster, Node node, String method, String uri, ByteString body)
             throws IOException, InterruptedException {

@@ -1,15 +1,15 @@
 package io.skep.api.backup;
 
 import io.skep.api.http.ApiException;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
+import io.skep.apitypes.backup.BackupConfiguration;
+import io.skep.apitypes.backup.RepositoryAccess;
 import io.skep.backup.restic.ResticLocation;
-import io.skep.backup.run.BackupStatus;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
-/** The JSON form of the backup settings. Credentials are read, but never written. */
+/** Validates the backup settings of a request. */
 final class BackupSettingsJson {
     private static final int DAY_SECONDS = 86_400;
     private static final int INTERVAL_SECONDS_MIN = 10;
@@ -28,15 +28,15 @@ final class BackupSettingsJson {
 
     private BackupSettingsJson() {}
 
-    static BackupRepository repository(JsonIn in) {
+    static BackupRepository repository(RepositoryAccess in) {
         BackupRepository repository = BackupRepository.newBuilder()
-                .setLocation(in.text("Location"))
-                .setPassword(in.text("Password"))
-                .setS3AccessKeyId(in.text("S3AccessKeyID"))
-                .setS3SecretAccessKey(in.text("S3SecretAccessKey"))
-                .setS3Region(in.text("S3Region"))
-                .setSshPrivateKey(in.text("SSHPrivateKey"))
-                .setSshKnownHosts(in.text("SSHKnownHosts"))
+                .setLocation(in.location())
+                .setPassword(in.password())
+                .setS3AccessKeyId(in.s3AccessKeyId())
+                .setS3SecretAccessKey(in.s3SecretAccessKey())
+                .setS3Region(in.s3Region())
+                .setSshPrivateKey(in.sshPrivateKey())
+                .setSshKnownHosts(in.sshKnownHosts())
                 .build();
         if (Math.max(
                         repository.getSshPrivateKey().length(),
@@ -53,39 +53,31 @@ final class BackupSettingsJson {
     }
 
     /** Applies a request's schedule and retention fields to the settings. */
-    static void readPolicy(JsonIn in, BackupSettings.Builder settings) {
-        read(in, "IntervalSeconds", 0, 31 * DAY_SECONDS, settings::setIntervalSeconds);
-        read(in, "OffsetSeconds", 0, DAY_SECONDS - 1, settings::setOffsetSeconds);
-        read(in, "CheckIntervalSeconds", 0, 366 * DAY_SECONDS, settings::setCheckIntervalSeconds);
-        read(in, "KeepLast", 1, KEEP_MAX, settings::setKeepLast);
-        read(in, "KeepDaily", 0, KEEP_MAX, settings::setKeepDaily);
-        read(in, "KeepWeekly", 0, KEEP_MAX, settings::setKeepWeekly);
-        read(in, "KeepMonthly", 0, KEEP_MAX, settings::setKeepMonthly);
-        read(in, "MaxDowntimeSeconds", 1, DAY_SECONDS, settings::setDowntimeLimitSeconds);
+    static void readPolicy(BackupConfiguration in, BackupSettings.Builder settings) {
+        read(in.intervalSeconds(), "IntervalSeconds", 0, 31 * DAY_SECONDS, settings::setIntervalSeconds);
+        read(in.offsetSeconds(), "OffsetSeconds", 0, DAY_SECONDS - 1, settings::setOffsetSeconds);
+        read(
+                in.checkIntervalSeconds(),
+                "CheckIntervalSeconds",
+                0,
+                366 * DAY_SECONDS,
+                settings::setCheckIntervalSeconds);
+        read(in.keepLast(), "KeepLast", 1, KEEP_MAX, settings::setKeepLast);
+        read(in.keepDaily(), "KeepDaily", 0, KEEP_MAX, settings::setKeepDaily);
+        read(in.keepWeekly(), "KeepWeekly", 0, KEEP_MAX, settings::setKeepWeekly);
+        read(in.keepMonthly(), "KeepMonthly", 0, KEEP_MAX, settings::setKeepMonthly);
+        read(in.maxDowntimeSeconds(), "MaxDowntimeSeconds", 1, DAY_SECONDS, settings::setDowntimeLimitSeconds);
         if (settings.getIntervalSeconds() > 0 && settings.getIntervalSeconds() < INTERVAL_SECONDS_MIN) {
             throw new ApiException(400, "the interval must be at least 10 seconds, or 0 for no schedule");
         }
     }
 
-    private static void read(JsonIn in, String name, int min, int max, IntConsumer setter) {
-        if (in.has(name)) {
-            long value = in.number(name);
+    private static void read(@Nullable Long value, String name, int min, int max, IntConsumer setter) {
+        if (value != null) {
             if (value < min || value > max) {
                 throw new ApiException(400, "invalid " + name + " " + value + ": expected " + min + " to " + max);
             }
-            setter.accept((int) value);
+            setter.accept(value.intValue());
         }
-    }
-
-    static void write(JsonOut out, BackupSettings settings) {
-        out.text("Location", settings.getRepository().getLocation());
-        out.number("IntervalSeconds", settings.getIntervalSeconds());
-        out.number("OffsetSeconds", settings.getOffsetSeconds());
-        out.number("CheckIntervalSeconds", BackupStatus.checkIntervalSeconds(settings));
-        out.number("KeepLast", settings.getKeepLast());
-        out.number("KeepDaily", settings.getKeepDaily());
-        out.number("KeepWeekly", settings.getKeepWeekly());
-        out.number("KeepMonthly", settings.getKeepMonthly());
-        out.number("MaxDowntimeSeconds", settings.getDowntimeLimitSeconds());
     }
 }

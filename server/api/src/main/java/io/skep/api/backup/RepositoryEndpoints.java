@@ -4,14 +4,22 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.json.HintJson;
 import io.skep.api.json.SnapshotJson;
 import io.skep.api.volume.VolumeSurveyor;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+import io.skep.apitypes.backup.BackupCheckReport;
+import io.skep.apitypes.backup.BackupConfiguration;
+import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.BackupRunReport;
+import io.skep.apitypes.backup.BackupSnapshots;
+import io.skep.apitypes.backup.RestoredSnapshot;
+import io.skep.apitypes.backup.StateFetchRequest;
+import io.skep.apitypes.backup.VolumeRestorePreview;
+import io.skep.apitypes.backup.VolumeRestoreReport;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.mount.MountStatus;
 import io.skep.backup.restic.ResticDirectories;
@@ -22,7 +30,6 @@ import io.skep.backup.run.BackupRunner;
 import io.skep.backup.run.BackupStatus;
 import io.skep.backup.run.RepositoryCheck;
 import io.skep.backup.run.RepositorySetup;
-import io.skep.common.Times;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.volume.RestoreTarget;
@@ -47,6 +54,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -67,28 +75,41 @@ public final class RepositoryEndpoints {
     }
 
     public void addTo(Router router) {
-        add(router, "GET", "/skep/backup", _ -> status(cluster().read()));
-        add(router, "POST", "/skep/backup", this::configure);
-        add(router, "POST", "/skep/backup/run", this::run);
-        add(router, "POST", "/skep/backup/cancel", this::cancel);
-        add(router, "POST", "/skep/backup/check", _ -> check());
-        add(router, "GET", "/skep/backup/snapshots", _ -> listSnapshots());
-        add(router, "POST", "/skep/backup/fetch", this::fetchState);
-        add(router, "POST", "/skep/registry/restore", this::restoreRegistry);
-        add(router, "POST", "/skep/files/restore", this::restoreFiles);
-        add(router, "GET", "/skep/volumes/{name}/restore", this::previewRestore);
-        add(router, "POST", "/skep/volumes/{name}/restore", this::restoreVolume);
+        add(router, BackupRoutes.STATUS, _ -> status(cluster().read()));
+        add(router, BackupRoutes.CONFIGURE, call -> configure(call.body()));
+        add(router, BackupRoutes.RUN, call -> run(call.body().volumes()));
+        add(router, BackupRoutes.CANCEL, call -> cancel(call.body().volume()));
+        add(router, BackupRoutes.CHECK, _ -> check());
+        add(router, BackupRoutes.SNAPSHOTS, _ -> listSnapshots());
+        router.add(
+                BackupRoutes.FETCH_STATE, Router.InputMode.WHOLE, reportingFailures(call -> fetchState(call.body())));
+        add(
+                router,
+                BackupRoutes.RESTORE_REGISTRY,
+                call -> restoreRegistry(at(call.body().at())));
+        add(
+                router,
+                BackupRoutes.RESTORE_SHIPPED_FILES,
+                call -> restoreFiles(at(call.body().at())));
+        add(router, BackupRoutes.PREVIEW_VOLUME_RESTORE, call -> previewRestore(call.path("name"), call.query()));
+        add(router, BackupRoutes.RESTORE_VOLUME, call -> restoreVolume(call.path("name"), call.body()));
     }
 
-    /** Adds a route that reports restic failures as errors for the user to fix, not as internal errors. */
-    private static void add(Router router, String method, String path, Router.Endpoint endpoint) {
-        router.add(method, path, call -> {
+    private static <Q, B, R> void add(
+            Router router, ApiRoute<Q, B, R> route, Router.TypedEndpoint<Q, B, R, R> endpoint) {
+        router.add(route, reportingFailures(endpoint));
+    }
+
+    /** Reports restic failures as errors for the user to fix, not as internal errors. */
+    private static <Q, B, R, T> Router.TypedEndpoint<Q, B, R, T> reportingFailures(
+            Router.TypedEndpoint<Q, B, R, T> endpoint) {
+        return call -> {
             try {
                 return endpoint.handle(call);
             } catch (IOException e) {
-                return Reply.error(500, String.valueOf(e.getMessage()));
+                throw new ApiException(500, String.valueOf(e.getMessage()));
             }
-        });
+        };
     }
 
     private Instant now() {
@@ -99,10 +120,9 @@ public final class RepositoryEndpoints {
         return new ManagerBackupCluster(node, provider.cluster(), engine);
     }
 
-    private Reply configure(Call call) throws IOException, InterruptedException {
-        JsonIn in = call.json();
+    private BackupOverview configure(BackupConfiguration in) throws IOException, InterruptedException {
         BackupCluster cluster = cluster();
-        if (in.flag("Disable")) {
+        if (in.disable()) {
             var _ = cluster.execute(UpdateBackups.newBuilder().setDisable(true));
             return status(cluster.localState());
         }
@@ -112,8 +132,8 @@ public final class RepositoryEndpoints {
         BackupSettingsJson.readPolicy(in, settings);
         boolean created = false;
         List<String> warnings = new ArrayList<>();
-        if (in.has("Repository")) {
-            BackupRepository repository = BackupSettingsJson.repository(in.object("Repository"));
+        if (in.repository() != null) {
+            BackupRepository repository = BackupSettingsJson.repository(in.repository());
             RepositorySetup setup = new RepositorySetup(directories);
             RepositorySetup.Prepared prepared = setup.prepare(repository, settings.getRepository());
             settings.setPassword(repository.getPassword()).setRepository(prepared.forNodes());
@@ -129,46 +149,46 @@ public final class RepositoryEndpoints {
         return status(cluster.localState(), created, warnings);
     }
 
-    private Reply status(ClusterState state) {
+    private BackupOverview status(ClusterState state) {
         return status(state, false, List.of());
     }
 
-    private Reply status(ClusterState state, boolean created, List<String> setupWarnings) {
+    private BackupOverview status(ClusterState state, boolean created, List<String> setupWarnings) {
         ClusterBackups backups = Lookups.requireCluster(state).getBackups();
         BackupStatus status = new BackupStatus(state, now());
         List<MountStatus> mounts = MountCoverage.of(state);
-        return Reply.json(JsonOut.object(out -> {
-            if (backups.hasSettings()) {
-                BackupSettingsJson.write(out, backups.getSettings());
-            }
-            if (created) {
-                out.flag("Created", true);
-            }
-            if (Rehearsal.isActive(state)) {
-                out.flag("Rehearsal", true);
-            }
-            time(out, "NextRun", status.nextRun());
-            out.array("Steps", status.steps(), (item, step) -> {
-                item.text("Name", step.name());
-                time(item, "LastSuccess", step.lastSuccess());
-                item.textOrOmit("Error", step.error());
-                item.flag("Overdue", step.overdue());
-                item.flag("Running", step.running());
-            });
-            out.array("Mounts", mounts, RepositoryEndpoints::write);
-            out.texts(
-                    "Warnings",
-                    backups.hasSettings()
-                            ? Stream.concat(setupWarnings.stream(), warnings(mounts).stream())
-                                    .toList()
-                            : List.of());
-        }));
+        BackupSettings settings = backups.getSettings();
+        IntFunction<@Nullable Long> ifConfigured = value -> backups.hasSettings() ? Long.valueOf(value) : null;
+        return new BackupOverview(
+                settings.getRepository().getLocation(),
+                ifConfigured.apply(settings.getIntervalSeconds()),
+                ifConfigured.apply(settings.getOffsetSeconds()),
+                ifConfigured.apply(BackupStatus.checkIntervalSeconds(settings)),
+                ifConfigured.apply(settings.getKeepLast()),
+                ifConfigured.apply(settings.getKeepDaily()),
+                ifConfigured.apply(settings.getKeepWeekly()),
+                ifConfigured.apply(settings.getKeepMonthly()),
+                ifConfigured.apply(settings.getDowntimeLimitSeconds()),
+                created,
+                Rehearsal.isActive(state),
+                inSeconds(status.nextRun()),
+                status.steps().stream()
+                        .map(step -> new BackupOverview.Step(
+                                step.name(),
+                                inSeconds(step.lastSuccess()),
+                                step.error(),
+                                step.overdue(),
+                                step.running()))
+                        .toList(),
+                mounts.stream().map(RepositoryEndpoints::describe).toList(),
+                backups.hasSettings()
+                        ? Stream.concat(setupWarnings.stream(), warnings(mounts).stream())
+                                .toList()
+                        : List.of());
     }
 
-    private static void time(JsonOut out, String name, @Nullable Instant time) {
-        if (time != null) {
-            out.time(name, Times.of(time.truncatedTo(ChronoUnit.SECONDS)));
-        }
+    private static @Nullable Instant inSeconds(@Nullable Instant time) {
+        return time == null ? null : time.truncatedTo(ChronoUnit.SECONDS);
     }
 
     private static List<String> warnings(List<MountStatus> mounts) {
@@ -182,13 +202,9 @@ public final class RepositoryEndpoints {
                 : List.of("these mounts are not backed up: " + names(unprotected) + "; see \"skep backup status\"");
     }
 
-    private static void write(JsonOut out, MountStatus mount) {
-        out.text("Service", mount.serviceName());
-        out.text("Target", mount.target());
-        out.text("Source", mount.source());
-        out.text("Status", mount.protection().text());
-        out.textOrOmit("Reason", mount.reason());
-        HintJson.write(out, mount.hints());
+    private static BackupOverview.Mount describe(MountStatus mount) {
+        return new BackupOverview.Mount(
+                mount.serviceName(), mount.target(), mount.source(), mount.protection(), mount.reason(), mount.hints());
     }
 
     private static String names(List<String> names) {
@@ -196,8 +212,7 @@ public final class RepositoryEndpoints {
                 + (names.size() > NAMES_SHOWN_MAX ? " and " + (names.size() - NAMES_SHOWN_MAX) + " more" : "");
     }
 
-    private Reply run(Call call) throws InterruptedException {
-        List<String> volumes = call.json().texts("Volumes");
+    private BackupRunReport run(List<String> volumes) throws InterruptedException {
         BackupCluster cluster = cluster();
         ClusterState state = cluster.read();
         var _ = BackupRunner.settings(state);
@@ -209,23 +224,19 @@ public final class RepositoryEndpoints {
         List<BackupRunner.Result> results = volumes.isEmpty()
                 ? run.run(BackupStatus.volumes(steps), BackupStatus.kinds(steps))
                 : run.run(volumes.stream().distinct().toList(), List.of());
-        return Reply.json(JsonOut.object(out -> {
-            out.array("Steps", results, (item, result) -> {
-                item.text("Name", result.step());
-                item.textOrOmit("Snapshot", result.snapshot());
-                item.textOrOmit("Error", result.error());
-            });
-            out.texts("Warnings", volumes.isEmpty() ? warnings(MountCoverage.of(cluster.localState())) : List.of());
-        }));
+        return new BackupRunReport(
+                results.stream()
+                        .map(result -> new BackupRunReport.Step(result.step(), result.snapshot(), result.error()))
+                        .toList(),
+                volumes.isEmpty() ? warnings(MountCoverage.of(cluster.localState())) : List.of());
     }
 
-    private Reply cancel(Call call) {
-        var _ = cluster()
-                .execute(UpdateBackups.newBuilder().setCancel(call.json().text("Volume")));
-        return Reply.json(JsonOut.object(_ -> {}));
+    private None cancel(String volume) {
+        var _ = cluster().execute(UpdateBackups.newBuilder().setCancel(volume));
+        return None.NONE;
     }
 
-    private Reply check() throws InterruptedException {
+    private BackupCheckReport check() throws InterruptedException {
         BackupCluster cluster = cluster();
         int part = RepositoryCheck.nextPart(cluster.read());
         BackupRunner.Result result = new BackupRun(cluster, directories)
@@ -234,105 +245,93 @@ public final class RepositoryEndpoints {
         if (!result.error().isEmpty()) {
             throw new ApiException(500, "the check of the backup repository failed: " + result.error());
         }
-        return Reply.json(JsonOut.object(out -> {
-            out.number("Part", part);
-            out.number("Parts", RepositoryCheck.PARTS);
-            out.text("Snapshot", result.snapshot());
-        }));
+        return new BackupCheckReport(part, RepositoryCheck.PARTS, result.snapshot());
     }
 
-    private Reply listSnapshots() throws IOException, InterruptedException {
+    private BackupSnapshots listSnapshots() throws IOException, InterruptedException {
         BackupCluster cluster = cluster();
         List<ResticSnapshot> snapshots =
                 Lookups.requireCluster(cluster.read()).getBackups().hasSettings()
                         ? new BackupRunner(cluster, directories).snapshots()
                         : List.of();
-        return Reply.json(JsonOut.object(out -> out.array("Snapshots", snapshots, SnapshotJson::write)));
+        return new BackupSnapshots(snapshots.stream().map(SnapshotJson::of).toList());
     }
 
     /** Works on any node, because it precedes the restore of a cluster. */
-    private Reply fetchState(Call call) throws IOException, InterruptedException {
-        JsonIn in = call.json();
+    private Reply fetchState(StateFetchRequest in) throws IOException, InterruptedException {
         byte[] file = new RepositorySetup(directories)
-                .readState(BackupSettingsJson.repository(in.object("Repository")), in.text("Cluster"), at(in));
+                .readState(BackupSettingsJson.repository(in.repository()), in.cluster(), at(in.at()));
         return new Reply.Buffered(200, "application/octet-stream", UnsafeByteOperations.unsafeWrap(file), Map.of());
     }
 
-    private static @Nullable Instant at(JsonIn in) {
+    private static @Nullable Instant at(String text) {
         try {
-            return in.text("At").isEmpty()
-                    ? null
-                    : OffsetDateTime.parse(in.text("At")).toInstant();
+            return text.isEmpty() ? null : OffsetDateTime.parse(text).toInstant();
         } catch (DateTimeParseException _) {
             throw new ApiException(400, "invalid At: expected a time in RFC 3339 format");
         }
     }
 
-    private Reply restoreRegistry(Call call) throws IOException, InterruptedException {
-        Instant at = at(call.json());
+    private RestoredSnapshot restoreRegistry(@Nullable Instant at) throws IOException, InterruptedException {
         BackupRunner runner = new BackupRunner(cluster(), directories);
         ResticSnapshot snapshot = runner.find(ResticSnapshot.REGISTRY, "", at);
         List<String> missing = runner.restoreRegistry(snapshot);
-        return Reply.json(JsonOut.object(out -> {
-            SnapshotJson.write(out, snapshot);
-            out.texts(
-                    "Warnings",
-                    missing.isEmpty()
-                            ? List.of()
-                            : List.of("these images are not in that backup; push them again, or try another --at: "
-                                    + names(missing)));
-        }));
+        return restored(
+                snapshot,
+                missing.isEmpty()
+                        ? List.of()
+                        : List.of("these images are not in that backup; push them again, or try another --at: "
+                                + names(missing)));
     }
 
-    private Reply restoreFiles(Call call) throws IOException, InterruptedException {
-        Instant at = at(call.json());
+    private RestoredSnapshot restoreFiles(@Nullable Instant at) throws IOException, InterruptedException {
         BackupRunner runner = new BackupRunner(cluster(), directories);
         ResticSnapshot snapshot = runner.find(ResticSnapshot.FILES, "", at);
         List<StackFileTree> missing = runner.restoreFiles(snapshot);
-        return Reply.json(JsonOut.object(out -> {
-            SnapshotJson.write(out, snapshot);
-            out.texts(
-                    "Warnings",
-                    missing.isEmpty()
-                            ? List.of()
-                            : List.of("some shipped files of " + StackFileTree.stacks(missing)
-                                    + " are not in that backup; run \"skep stack deploy\" again to upload them"));
-        }));
+        return restored(
+                snapshot,
+                missing.isEmpty()
+                        ? List.of()
+                        : List.of("some shipped files of " + StackFileTree.stacks(missing)
+                                + " are not in that backup; run \"skep stack deploy\" again to upload them"));
     }
 
-    private Reply restoreVolume(Call call) throws IOException, InterruptedException {
-        JsonIn in = call.json();
-        String name = call.path("name");
-        Instant at = at(in);
+    private static RestoredSnapshot restored(ResticSnapshot snapshot, List<String> warnings) {
+        BackupSnapshots.Snapshot source = SnapshotJson.of(snapshot);
+        return new RestoredSnapshot(source.snapshot(), source.time(), source.tag(), source.generation(), warnings);
+    }
+
+    private VolumeRestoreReport restoreVolume(String name, VolumeRestoreReport.Request in)
+            throws IOException, InterruptedException {
+        Instant at = at(in.at());
         BackupCluster cluster = cluster();
         ClusterState state = cluster.read();
         BackupRunner runner = new BackupRunner(cluster, directories);
-        Node chosen = in.text("Node").isEmpty() ? null : ObjectLookup.findReadyNode(state, in.text("Node"));
-        ResticSnapshot snapshot = runner.find(ResticSnapshot.volumeTag(name), in.text("Cluster"), at);
+        Node chosen = in.node().isEmpty() ? null : ObjectLookup.findReadyNode(state, in.node());
+        ResticSnapshot snapshot = runner.find(ResticSnapshot.volumeTag(name), in.cluster(), at);
         Node target = chosen != null ? chosen : defaultTarget(state, name);
         VolumeJob job = runner.restoreVolume(name, target.getId(), snapshot);
         if (job.getPhase() != VolumeJob.Phase.SUCCEEDED) {
             throw new ApiException(500, "failed to restore volume " + name + ": " + job.getError());
         }
-        return Reply.json(JsonOut.object(out -> {
-            SnapshotJson.write(out, snapshot);
-            out.text("Node", DisplayFormat.name(target));
-            out.texts("Warnings", RestoreTarget.warnings(state, name, target));
-        }));
+        BackupSnapshots.Snapshot source = SnapshotJson.of(snapshot);
+        return new VolumeRestoreReport(
+                source.snapshot(),
+                source.time(),
+                source.tag(),
+                source.generation(),
+                DisplayFormat.name(target),
+                RestoreTarget.warnings(state, name, target));
     }
 
-    private Reply previewRestore(Call call) throws InterruptedException {
+    private VolumeRestorePreview previewRestore(String name, VolumeRestorePreview.Query query)
+            throws InterruptedException {
         ClusterState state = cluster().read();
-        String name = call.path("name");
-        Node target = call.query("node").isEmpty()
-                ? defaultTarget(state, name)
-                : ObjectLookup.findReadyNode(state, call.query("node"));
+        Node target =
+                query.node().isEmpty() ? defaultTarget(state, name) : ObjectLookup.findReadyNode(state, query.node());
         VolumeRecord volume = state.volumes().get(name);
         boolean hasCopy = volume != null && new VolumeSurveyor(provider).hasCopy(target, volume);
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("HasCopy", hasCopy);
-            out.texts("Warnings", RestoreTarget.warnings(state, name, target));
-        }));
+        return new VolumeRestorePreview(hasCopy, RestoreTarget.warnings(state, name, target));
     }
 
     private static Node defaultTarget(ClusterState state, String name) {

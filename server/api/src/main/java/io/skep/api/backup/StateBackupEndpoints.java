@@ -3,23 +3,23 @@ package io.skep.api.backup;
 import com.google.protobuf.UnsafeByteOperations;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.backup.RestoredState;
+import io.skep.apitypes.backup.StateBackupFiles;
+import io.skep.apitypes.backup.StateBackupRoutes;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePublicKey;
-import io.skep.backup.state.LocalBackups;
 import io.skep.backup.state.RehearsalState;
 import io.skep.backup.state.RestorePlan;
 import io.skep.backup.state.RestoredCluster;
 import io.skep.backup.state.ResumedWork;
-import io.skep.common.Times;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import java.io.IOException;
+import java.io.InputStream;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,13 +41,18 @@ public final class StateBackupEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("POST", "/skep/backup/state", this::create);
-        router.add("GET", "/skep/backup/files", _ -> listFiles());
-        router.addStreamed("POST", "/skep/restore", this::restore);
+        router.add(
+                StateBackupRoutes.CREATE,
+                Router.InputMode.WHOLE,
+                call -> create(call.body().recipients()));
+        router.add(StateBackupRoutes.FILES, _ -> listFiles());
+        router.add(
+                StateBackupRoutes.RESTORE,
+                Router.InputMode.STREAMED,
+                call -> call.reply(restore(call.strictQuery(), call.raw().input())));
     }
 
-    private Reply create(Call call) {
-        List<String> keys = call.json().texts("Recipients");
+    private Reply create(List<String> keys) {
         if (keys.isEmpty() || keys.size() > RECIPIENTS_MAX) {
             throw new ApiException(400, "Recipients must list 1 to " + RECIPIENTS_MAX + " age public keys");
         }
@@ -69,26 +74,24 @@ public final class StateBackupEndpoints {
         }
     }
 
-    private Reply listFiles() throws IOException {
+    private StateBackupFiles listFiles() throws IOException {
         var _ = clusterProvider.cluster();
-        List<LocalBackups.Entry> files = node.localBackups();
-        return Reply.json(JsonOut.object(out -> out.array("Files", files, (item, file) -> {
-            item.text("Path", file.file().toString());
-            item.time("Time", Times.of(file.time()));
-        })));
+        return new StateBackupFiles(node.localBackups().stream()
+                .map(file -> new StateBackupFiles.File(file.file().toString(), file.time()))
+                .toList());
     }
 
-    private Reply restore(Call call) {
-        boolean dryRun = call.strictFlag("dryRun");
-        boolean pause = call.strictFlag("pauseDeployments");
+    private RestoredState restore(RestoredState.Query query, InputStream body) {
+        boolean dryRun = query.dryRun();
+        boolean pause = query.pauseDeployments();
         StateBackup backup;
         try {
-            backup = StateBackup.decode(call.input());
+            backup = StateBackup.decode(body);
         } catch (IOException e) {
             throw new ApiException(400, String.valueOf(e.getMessage()));
         }
-        boolean rehearsal = call.strictFlag("rehearsal") || backup.cluster().getRehearsal();
-        Duration workerTimeout = rehearsal ? Duration.ZERO : workerTimeout(call.query("waitSeconds"));
+        boolean rehearsal = query.rehearsal() || backup.cluster().getRehearsal();
+        Duration workerTimeout = rehearsal ? Duration.ZERO : workerTimeout(query.waitSeconds());
         ClusterAccess cluster = node.cluster();
         List<String> changes = new ArrayList<>(RestorePlan.describe(
                 backup, cluster == null ? ClusterState.empty() : cluster.localState(), workerTimeout));
@@ -104,9 +107,9 @@ public final class StateBackupEndpoints {
                             + " key that \"skep swarm unlock-key\" prints");
         }
         String nodeId = node.restore(new SwarmNode.RestoreRequest(
-                call.query("listenAddr").isEmpty() ? "0.0.0.0" : call.query("listenAddr"),
-                call.query("advertiseAddr"),
-                call.query("dataPathAddr"),
+                query.listenAddr().isEmpty() ? "0.0.0.0" : query.listenAddr(),
+                query.advertiseAddr(),
+                query.dataPathAddr(),
                 backup.createdAt(),
                 now -> {
                     ClusterState restored = RestoredCluster.prepare(backup, workerTimeout, now);
@@ -116,13 +119,7 @@ public final class StateBackupEndpoints {
                     return pause ? ResumedWork.pauseDeployments(restored, now) : restored;
                 },
                 dryRun));
-        return Reply.json(JsonOut.object(out -> {
-            out.textOrOmit("NodeID", nodeId);
-            out.flag("Rehearsal", rehearsal);
-            out.flag("DeploymentsPaused", pause);
-            out.texts("Changes", changes);
-            out.texts("Warnings", warnings);
-        }));
+        return new RestoredState(nodeId, rehearsal, pause, changes, warnings);
     }
 
     private static Duration workerTimeout(String seconds) {

@@ -3,11 +3,12 @@ package io.skep.api.distribution;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.None;
+import io.skep.apitypes.registry.RegistryChange;
+import io.skep.apitypes.registry.RegistryOverview;
+import io.skep.apitypes.registry.RegistryRoutes;
+import io.skep.common.Times;
 import io.skep.registry.RegistryPeers;
 import io.skep.registry.RegistryTable;
 import io.skep.store.ClusterState;
@@ -35,12 +36,12 @@ public final class RegistryAdminEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/skep/registry", this::list);
-        router.add("POST", "/skep/registry", this::change);
+        router.add(RegistryRoutes.STATUS, _ -> list());
+        router.add(RegistryRoutes.CHANGE, call -> change(call.body()));
     }
 
     /** Returns the registry's settings and its tagged images. */
-    private Reply list(Call call) throws InterruptedException {
+    private RegistryOverview list() throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         Registry registry = RegistryTable.settings(state);
         List<Set<String>> held = new ArrayList<>(peers.manifestsOfOthers());
@@ -48,34 +49,34 @@ public final class RegistryAdminEndpoints {
         if (engine.engineOrNull() != null) {
             held.add(engine.registry().manifests().keySet());
         }
-        List<RegistryImage> images = state.registryImages().values().stream()
+        List<RegistryOverview.Image> images = state.registryImages().values().stream()
                 .filter(image -> !RegistryNames.isDigest(image.getId()))
                 .sorted(Comparator.comparing(RegistryImage::getId))
+                .map(image -> describe(image, held))
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("Enabled", registry.getEnabled());
-            out.number("Port", registry.getPort());
-            out.number("KeepDays", registry.getKeepDays());
-            out.texts("PullThrough", registry.getPullThroughList());
-            out.number("Managers", held.size());
-            out.array("Images", images, (item, image) -> {
-                String manifest = RegistryNames.of(RegistryNames.repository(image.getId()), image.getDigest());
-                item.text("Name", image.getId());
-                item.text("Digest", image.getDigest());
-                item.number("Size", image.getTotalSize());
-                item.time("Pushed", image.getMeta().getUpdatedAt());
-                item.number(
-                        "Copies",
-                        held.stream().filter(each -> each.contains(manifest)).count());
-            });
-        }));
+        return new RegistryOverview(
+                registry.getEnabled(),
+                registry.getPort(),
+                registry.getKeepDays(),
+                registry.getPullThroughList(),
+                held.size(),
+                images);
     }
 
-    private Reply change(Call call) {
-        JsonIn in = call.json();
+    private static RegistryOverview.Image describe(RegistryImage image, List<Set<String>> held) {
+        String manifest = RegistryNames.of(RegistryNames.repository(image.getId()), image.getDigest());
+        return new RegistryOverview.Image(
+                image.getId(),
+                image.getDigest(),
+                image.getTotalSize(),
+                Times.of(image.getMeta().getUpdatedAt()),
+                held.stream().filter(each -> each.contains(manifest)).count());
+    }
+
+    private None change(RegistryChange in) {
         ClusterState state = clusterProvider.cluster().read();
-        if (in.has("Remove")) {
-            String name = in.text("Remove");
+        if (in.remove() != null) {
+            String name = in.remove();
             RegistryImage image = state.registryImages().get(name.indexOf(':') < 0 ? name + ":latest" : name);
             if (image == null) {
                 throw new ApiException(
@@ -83,33 +84,33 @@ public final class RegistryAdminEndpoints {
                         "image " + name + " not found in the cluster registry; list images with \"skep registry ls\"");
             }
             RegistryTable.remove(clusterProvider.cluster(), state, image);
-            return Reply.json(JsonOut.object(_ -> {}));
+            return None.NONE;
         }
         Registry.Builder settings = RegistryTable.settings(state).toBuilder();
-        if (in.has("Enabled")) {
-            settings.setEnabled(in.flag("Enabled"));
+        if (in.enabled() != null) {
+            settings.setEnabled(in.enabled());
         }
-        if (in.has("Port")) {
-            settings.setPort(in.unsigned32("Port"));
+        if (in.port() != null) {
+            settings.setPort(in.port());
         }
-        if (in.has("KeepDays")) {
-            settings.setKeepDays(in.unsigned32("KeepDays"));
+        if (in.keepDays() != null) {
+            settings.setKeepDays(in.keepDays());
         }
-        if (in.has("PullThrough")) {
+        if (in.pullThrough() != null) {
             settings.clearPullThrough();
-            in.texts("PullThrough").forEach(host -> settings.addPullThrough(host.toLowerCase(Locale.ROOT)));
+            in.pullThrough().forEach(host -> settings.addPullThrough(host.toLowerCase(Locale.ROOT)));
         }
         if (settings.getPort() == 0) {
             throw new ApiException(404, "the cluster registry is not enabled");
         }
         clusterProvider.execute(
                 command -> command.setUpdateRegistry(UpdateRegistry.newBuilder().setSettings(settings)));
-        if (in.flag("RemoveImages")) {
+        if (in.removeImages()) {
             RegistryImageIds.Builder all = RegistryImageIds.newBuilder();
             state.registryImages().values().forEach(image -> all.addIds(image.getId()));
             clusterProvider.execute(command ->
                     command.setUpdateRegistry(UpdateRegistry.newBuilder().setRemove(all)));
         }
-        return Reply.json(JsonOut.object(_ -> {}));
+        return None.NONE;
     }
 }

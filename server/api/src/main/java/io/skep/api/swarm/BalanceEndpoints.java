@@ -1,14 +1,15 @@
 package io.skep.api.swarm;
 
-import static io.skep.api.swarm.RotationEndpoints.word;
-
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.balance.DrainForecast;
+import io.skep.apitypes.balance.LossForecast;
+import io.skep.apitypes.balance.NodePolicyStatus;
+import io.skep.apitypes.balance.RebalanceDetails;
+import io.skep.apitypes.balance.RebalanceForecast;
+import io.skep.common.Times;
 import io.skep.control.balance.BalanceCommands;
 import io.skep.control.balance.DrainPreview;
 import io.skep.control.balance.DrainPreviewer;
@@ -29,6 +30,7 @@ import io.skep.wire.NodeStatus;
 import io.skep.wire.Rebalance;
 import io.skep.wire.Service;
 import io.skep.wire.UpdateBalance;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -38,9 +40,6 @@ import java.util.Set;
 
 /** {@code /skep/rebalance}, {@code /skep/node-policy} and the preview of a drain. A Skep extension. */
 public final class BalanceEndpoints {
-    private static final String REBALANCE = "/skep/rebalance";
-    private static final String POLICY = "/skep/node-policy";
-
     private final ClusterProvider clusterProvider;
 
     public BalanceEndpoints(ClusterProvider clusterProvider) {
@@ -48,20 +47,18 @@ public final class BalanceEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("GET", REBALANCE, _ -> status(read()));
+        router.add(BalanceRoutes.STATUS, _ -> status(read()));
         router.add(
-                "POST",
-                REBALANCE,
+                BalanceRoutes.START,
                 _ -> status(execute(UpdateBalance.newBuilder().setStart(true))));
         router.add(
-                "DELETE",
-                REBALANCE,
+                BalanceRoutes.CANCEL,
                 _ -> status(execute(UpdateBalance.newBuilder().setCancel(true))));
-        router.add("GET", REBALANCE + "/plan", _ -> plan(read()));
-        router.add("GET", POLICY, _ -> policy(read()));
-        router.add("POST", POLICY, this::updatePolicy);
-        router.add("GET", "/skep/nodes/{id}/drain", this::previewDrain);
-        router.add("GET", "/skep/loss-preview", this::previewLoss);
+        router.add(BalanceRoutes.PLAN, _ -> plan(read()));
+        router.add(BalanceRoutes.POLICY, _ -> policy(read()));
+        router.add(BalanceRoutes.SET_POLICY, call -> updatePolicy(call.body()));
+        router.add(BalanceRoutes.PREVIEW_DRAIN, call -> previewDrain(call.path("id")));
+        router.add(BalanceRoutes.PREVIEW_LOSS, call -> previewLoss(call.query().node()));
     }
 
     private ClusterState read() {
@@ -73,29 +70,32 @@ public final class BalanceEndpoints {
         return clusterProvider.cluster().localState();
     }
 
-    private static Reply status(ClusterState state) {
+    private static RebalanceDetails status(ClusterState state) {
         Rebalance run = Lookups.requireCluster(state).getRebalance();
-        return Reply.json(JsonOut.object(out -> {
-            out.text("State", word(run.getState()));
-            if (run.hasStartedAt()) {
-                out.time("StartedAt", run.getStartedAt());
-            }
-            out.flag("Automatic", run.getAutomatic());
-            out.number("Moved", run.getMoved());
-            Rebalance.TaskMove move = run.getCurrent();
-            if (run.hasCurrent()) {
-                out.object("Current", current -> {
-                    current.text("TaskID", move.getTaskId());
-                    current.text("Task", serviceName(state, move.getServiceId()) + "." + move.getSlot());
-                    current.text("From", VolumeRecords.nodeName(state, move.getSourceId()));
-                    current.text("To", VolumeRecords.nodeName(state, move.getTargetId()));
-                });
-            }
-            out.array("Failures", run.getFailuresList(), (item, failure) -> {
-                item.text("Service", serviceName(state, failure.getServiceId()));
-                item.text("Error", failure.getError());
-            });
-        }));
+        RebalanceDetails.State runState = switch (run.getState()) {
+            case NONE -> RebalanceDetails.State.NONE;
+            case RUNNING -> RebalanceDetails.State.RUNNING;
+            case COMPLETED -> RebalanceDetails.State.COMPLETED;
+            case CANCELLED -> RebalanceDetails.State.CANCELLED;
+            case UNRECOGNIZED -> RebalanceDetails.State.UNKNOWN;
+        };
+        Rebalance.TaskMove move = run.getCurrent();
+        return new RebalanceDetails(
+                runState,
+                run.hasStartedAt() ? Times.of(run.getStartedAt()) : null,
+                run.getAutomatic(),
+                run.getMoved(),
+                run.hasCurrent()
+                        ? new RebalanceDetails.Move(
+                                move.getTaskId(),
+                                serviceName(state, move.getServiceId()) + "." + move.getSlot(),
+                                VolumeRecords.nodeName(state, move.getSourceId()),
+                                VolumeRecords.nodeName(state, move.getTargetId()))
+                        : null,
+                run.getFailuresList().stream()
+                        .map(failure -> new RebalanceDetails.Failure(
+                                serviceName(state, failure.getServiceId()), failure.getError()))
+                        .toList());
     }
 
     private static String serviceName(ClusterState state, String id) {
@@ -103,7 +103,7 @@ public final class BalanceEndpoints {
         return service == null ? id : DisplayFormat.serviceName(service);
     }
 
-    private static Reply plan(ClusterState state) {
+    private static RebalanceForecast plan(ClusterState state) {
         RebalancePlan plan = RebalancePlanner.plan(state, Set.of());
         Map<String, Integer> after = new HashMap<>(plan.totals());
         for (RebalancePlan.PlannedMove move : plan.moves()) {
@@ -114,106 +114,132 @@ public final class BalanceEndpoints {
                 .filter(Nodes::isAvailable)
                 .sorted(Comparator.comparing(DisplayFormat::name))
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.array("Moves", plan.moves(), (item, move) -> {
-                item.text("TaskID", move.task().getId());
-                item.text("Task", DisplayFormat.name(move.task()));
-                item.text("Service", serviceName(state, move.task().getServiceId()));
-                item.text("From", VolumeRecords.nodeName(state, move.task().getNodeId()));
-                item.text("To", VolumeRecords.nodeName(state, move.targetId()));
-            });
-            out.flag("Truncated", plan.truncated());
-            out.flag("Unsettled", plan.unsettled());
-            out.array("Skipped", plan.skipped().entrySet(), (item, skipped) -> {
-                item.text("Service", skipped.getKey());
-                item.text("Reason", skipped.getValue());
-            });
-            out.array("Nodes", nodes, (item, node) -> {
-                item.text("Name", DisplayFormat.name(node));
-                item.number("Before", plan.totals().getOrDefault(node.getId(), 0));
-                item.number("After", after.getOrDefault(node.getId(), 0));
-            });
-        }));
+        return new RebalanceForecast(
+                plan.moves().stream()
+                        .map(move -> new RebalanceForecast.Move(
+                                move.task().getId(),
+                                DisplayFormat.name(move.task()),
+                                serviceName(state, move.task().getServiceId()),
+                                VolumeRecords.nodeName(state, move.task().getNodeId()),
+                                VolumeRecords.nodeName(state, move.targetId())))
+                        .toList(),
+                plan.truncated(),
+                plan.unsettled(),
+                plan.skipped().entrySet().stream()
+                        .map(skipped -> new RebalanceForecast.Skipped(skipped.getKey(), skipped.getValue()))
+                        .toList(),
+                nodes.stream()
+                        .map(node -> new RebalanceForecast.Node(
+                                DisplayFormat.name(node),
+                                plan.totals().getOrDefault(node.getId(), 0),
+                                after.getOrDefault(node.getId(), 0)))
+                        .toList());
     }
 
     /** Changes the fields that the request has. */
-    private Reply updatePolicy(Call call) {
-        JsonIn body = call.json();
+    private NodePolicyStatus updatePolicy(NodePolicyStatus.Change body) {
         NodePolicy.Builder policy = Lookups.requireCluster(read()).getNodePolicy().toBuilder();
-        if (body.has("AutoRebalance")) {
-            policy.setAutoRebalance(body.flag("AutoRebalance"));
+        if (body.autoRebalance() != null) {
+            policy.setAutoRebalance(body.autoRebalance());
         }
-        if (body.has("RebalanceDelay")) {
-            policy.setRebalanceDelay(body.duration("RebalanceDelay"));
+        if (body.rebalanceDelay() != null) {
+            policy.setRebalanceDelay(ProtoTimes.toProto(Duration.ofNanos(body.rebalanceDelay())));
         }
-        if (body.has("RemoveDownAfter")) {
-            policy.setRemoveDownAfter(body.duration("RemoveDownAfter"));
-            if (body.number("RemoveDownAfter") == 0) {
+        if (body.removeDownAfter() != null) {
+            policy.setRemoveDownAfter(ProtoTimes.toProto(Duration.ofNanos(body.removeDownAfter())));
+            if (body.removeDownAfter() == 0) {
                 policy.clearRemoveDownAfter();
             }
         }
         return policy(execute(UpdateBalance.newBuilder().setPolicy(policy)));
     }
 
-    private static Reply policy(ClusterState state) {
+    private static NodePolicyStatus policy(ClusterState state) {
         NodePolicy policy = Lookups.requireCluster(state).getNodePolicy();
-        return Reply.json(JsonOut.object(out -> {
-            out.flag("AutoRebalance", policy.getAutoRebalance());
-            out.duration("RebalanceDelay", ProtoTimes.toProto(BalanceCommands.rebalanceDelay(policy)));
-            out.duration("RemoveDownAfter", policy.getRemoveDownAfter());
-            out.texts("KeptNodes", policy.hasRemoveDownAfter() ? DownWorkerReaper.kept(state) : List.of());
-        }));
+        return new NodePolicyStatus(
+                policy.getAutoRebalance(),
+                BalanceCommands.rebalanceDelay(policy).toNanos(),
+                ProtoTimes.duration(policy.getRemoveDownAfter()).toNanos(),
+                policy.hasRemoveDownAfter() ? DownWorkerReaper.kept(state) : List.of());
     }
 
-    private Reply previewLoss(Call call) {
+    private LossForecast previewLoss(String reference) {
         ClusterState state = read();
-        List<Node> nodes = call.query("node").isEmpty()
+        List<Node> nodes = reference.isEmpty()
                 ? state.nodes().values().stream()
                         .filter(node -> node.getStatus().getState() != NodeStatus.State.DOWN)
                         .sorted(Comparator.comparing(DisplayFormat::name))
                         .toList()
-                : List.of(ObjectLookup.find(state, Kind.NODE, call.query("node")));
-        return Reply.json(JsonOut.object(out -> {
-            out.text("FloatingAddress", Lookups.requireCluster(state).getFloatingAddress());
-            out.array("Nodes", nodes, (item, node) -> {
-                LossPreview preview = LossPreview.of(state, node, Instant.now());
-                item.text("Node", DisplayFormat.name(node));
-                item.text("NodeID", node.getId());
-                item.flag("KeepsQuorum", preview.keepsQuorum());
-                item.flag("KeepsAddress", preview.keepsAddress());
-                item.array("Services", preview.services(), (row, outcome) -> {
-                    row.text("Service", outcome.service());
-                    row.text("Outcome", word(outcome.outcome()));
-                    row.text("Reason", outcome.reason());
-                    row.text("Fix", outcome.fix());
-                });
-            });
-        }));
+                : List.of(ObjectLookup.find(state, Kind.NODE, reference));
+        return new LossForecast(
+                Lookups.requireCluster(state).getFloatingAddress(),
+                nodes.stream().map(node -> lossOf(state, node)).toList());
     }
 
-    private Reply previewDrain(Call call) {
+    private static LossForecast.Node lossOf(ClusterState state, Node node) {
+        LossPreview preview = LossPreview.of(state, node, Instant.now());
+        return new LossForecast.Node(
+                DisplayFormat.name(node),
+                node.getId(),
+                preview.keepsQuorum(),
+                preview.keepsAddress(),
+                preview.services().stream()
+                        .map(BalanceEndpoints::describeService)
+                        .toList());
+    }
+
+    private static LossForecast.Service describeService(LossPreview.ServiceOutcome service) {
+        LossForecast.Outcome outcome = switch (service.outcome()) {
+            case WAITS -> LossForecast.Outcome.WAITS;
+            case RETURNS_WITHOUT_DATA -> LossForecast.Outcome.RETURNS_WITHOUT_DATA;
+            case RETURNS -> LossForecast.Outcome.RETURNS;
+            case STAYS_UP -> LossForecast.Outcome.STAYS_UP;
+        };
+        return new LossForecast.Service(service.service(), outcome, service.reason(), service.fix());
+    }
+
+    private DrainForecast previewDrain(String reference) {
         ClusterState state = read();
-        Node node = ObjectLookup.find(state, Kind.NODE, call.path("id"));
+        Node node = ObjectLookup.find(state, Kind.NODE, reference);
         DrainPreview preview = DrainPreviewer.preview(state, node, Instant.now());
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Node", DisplayFormat.name(node));
-            out.array("Tasks", preview.tasks(), (item, outcome) -> {
-                item.text("ID", outcome.task().getId());
-                item.text("Name", DisplayFormat.name(outcome.task()));
-                item.text("ServiceID", outcome.task().getServiceId());
-                item.text("Service", serviceName(state, outcome.task().getServiceId()));
-                item.text("Action", word(outcome.action()));
-                item.text("To", VolumeRecords.nodeName(state, outcome.targetId()));
-                item.text("Reason", outcome.reason());
-            });
-            out.array("Volumes", preview.data(), (item, outcome) -> {
-                item.text("Name", outcome.data().name());
-                item.text("Kind", word(outcome.data().kind()));
-                item.flag("Moves", outcome.moves());
-                item.text("To", VolumeRecords.nodeName(state, outcome.targetId()));
-                item.text("Reason", outcome.reason());
-                item.texts("Services", outcome.services());
-            });
-        }));
+        return new DrainForecast(
+                DisplayFormat.name(node),
+                preview.tasks().stream().map(task -> describeTask(state, task)).toList(),
+                preview.data().stream().map(data -> describeData(state, data)).toList());
+    }
+
+    private static DrainForecast.Task describeTask(ClusterState state, DrainPreview.TaskOutcome outcome) {
+        DrainForecast.Action action = switch (outcome.action()) {
+            case START_FIRST -> DrainForecast.Action.START_FIRST;
+            case STOP_FIRST -> DrainForecast.Action.STOP_FIRST;
+            case WITH_VOLUMES -> DrainForecast.Action.WITH_VOLUMES;
+            case STOP -> DrainForecast.Action.STOP;
+            case PENDING -> DrainForecast.Action.PENDING;
+        };
+        return new DrainForecast.Task(
+                outcome.task().getId(),
+                DisplayFormat.name(outcome.task()),
+                outcome.task().getServiceId(),
+                serviceName(state, outcome.task().getServiceId()),
+                action,
+                VolumeRecords.nodeName(state, outcome.targetId()),
+                outcome.reason());
+    }
+
+    private static DrainForecast.Volume describeData(ClusterState state, DrainPreview.DataOutcome outcome) {
+        DrainForecast.Kind kind = switch (outcome.data().kind()) {
+            case PINNED -> DrainForecast.Kind.PINNED;
+            case SHARED -> DrainForecast.Kind.SHARED;
+            case LOCAL -> DrainForecast.Kind.LOCAL;
+            case BIND -> DrainForecast.Kind.BIND;
+            case REMOTE -> DrainForecast.Kind.REMOTE;
+        };
+        return new DrainForecast.Volume(
+                outcome.data().name(),
+                kind,
+                outcome.moves(),
+                VolumeRecords.nodeName(state, outcome.targetId()),
+                outcome.reason(),
+                List.copyOf(outcome.services()));
     }
 }

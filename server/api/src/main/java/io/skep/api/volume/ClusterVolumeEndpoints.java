@@ -3,11 +3,15 @@ package io.skep.api.volume;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
 import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.apitypes.volume.ClusterVolumeList;
+import io.skep.apitypes.volume.RemovedData;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeOwnership;
+import io.skep.apitypes.volume.VolumePolicyStatus;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeWarnings;
@@ -24,7 +28,6 @@ import io.skep.wire.VolumeSettings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -52,16 +55,14 @@ public final class ClusterVolumeEndpoints {
     }
 
     public void addTo(Router router) {
+        router.add(VolumeRoutes.POLICY, _ -> policy(clusterProvider.cluster().read(), List.of()));
+        router.add(VolumeRoutes.SET_POLICY, call -> setPolicy(call.body().policy()));
+        router.add(VolumeRoutes.LIST, call -> list(call.query()));
         router.add(
-                "GET",
-                "/skep/volume-policy",
-                _ -> policy(clusterProvider.cluster().read(), List.of()));
-        router.add("POST", "/skep/volume-policy", this::setPolicy);
-        router.add("GET", "/skep/volumes", this::list);
-        router.add("GET", "/skep/volumes/{name}", this::inspect);
-        router.add("DELETE", "/skep/volumes/{name}", this::remove);
-        router.add("POST", "/skep/volumes/{name}/release", this::release);
-        router.add("POST", "/skep/volumes/{name}/adopt", this::adopt);
+                VolumeRoutes.INSPECT, call -> inspect(name(call), call.query().size()));
+        router.add(VolumeRoutes.REMOVE, this::remove);
+        router.add(VolumeRoutes.RELEASE, call -> release(name(call)));
+        router.add(VolumeRoutes.ADOPT, call -> adopt(name(call), call.body().node()));
         VolumeComparisonEndpoints.addToManager(router, clusterProvider, isAdministrator);
         new DataEndpoints(clusterProvider).addTo(router);
         new VolumeMoveEndpoints(clusterProvider).addTo(router);
@@ -75,7 +76,7 @@ public final class ClusterVolumeEndpoints {
     }
 
     /** Returns the volume name in a request's path. */
-    static String name(Call call) {
+    static String name(TypedCall<?, ?, ?> call) {
         return checkedName(call.path("name"));
     }
 
@@ -86,7 +87,7 @@ public final class ClusterVolumeEndpoints {
         return name;
     }
 
-    private static Reply policy(ClusterState state, List<String> gaps) {
+    private static VolumePolicyStatus policy(ClusterState state, List<String> gaps) {
         List<VolumeRecord> volumes = state.volumes().values().stream()
                 .sorted(Comparator.comparing(VolumeRecord::getName))
                 .toList();
@@ -95,19 +96,21 @@ public final class ClusterVolumeEndpoints {
                 .filter(VolumeRecord::getAmbiguous)
                 .forEach(volume -> warnings.add(VolumeWarnings.ambiguity(state, volume)));
         gaps.forEach(gap -> warnings.add(gap + "; only its task history was searched for copies"));
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Policy", VolumeRecords.settings(state).getPolicy().name().toLowerCase(Locale.ROOT));
-            out.array("Volumes", volumes, (item, volume) -> {
-                item.text("Name", volume.getName());
-                item.text("Node", VolumeRecords.ownerName(state, volume));
-                item.flag("Ambiguous", volume.getAmbiguous());
-            });
-            out.texts("Warnings", warnings);
-        }));
+        VolumePolicyStatus.Policy policy = switch (VolumeRecords.settings(state).getPolicy()) {
+            case DOCKER -> VolumePolicyStatus.Policy.DOCKER;
+            case PINNED -> VolumePolicyStatus.Policy.PINNED;
+            case UNRECOGNIZED -> VolumePolicyStatus.Policy.UNKNOWN;
+        };
+        return new VolumePolicyStatus(
+                policy,
+                volumes.stream()
+                        .map(volume -> new VolumePolicyStatus.Volume(
+                                volume.getName(), VolumeRecords.ownerName(state, volume), volume.getAmbiguous()))
+                        .toList(),
+                warnings);
     }
 
-    private Reply setPolicy(Call call) throws InterruptedException {
-        String wanted = call.json().text("Policy");
+    private VolumePolicyStatus setPolicy(String wanted) throws InterruptedException {
         VolumeSettings.Policy policy = switch (wanted) {
             case "pinned" -> VolumeSettings.Policy.PINNED;
             case "docker" -> VolumeSettings.Policy.DOCKER;
@@ -120,33 +123,30 @@ public final class ClusterVolumeEndpoints {
         return policy(clusterProvider.cluster().localState(), found.gaps());
     }
 
-    private Reply list(Call call) throws InterruptedException {
+    private ClusterVolumeList list(ClusterVolumeList.Query query) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         VolumeListing listing;
         if (isAdministrator.getAsBoolean()) {
-            listing = listing(state, List.of(), call.flag("size"));
+            listing = listing(state, List.of(), query.size());
         } else {
             List<String> names =
                     state.volumes().values().stream().map(VolumeRecord::getName).toList();
-            listing = names.isEmpty() ? new VolumeListing(state, Map.of()) : listing(state, names, call.flag("size"));
+            listing = names.isEmpty() ? new VolumeListing(state, Map.of()) : listing(state, names, query.size());
         }
-        return Reply.json(JsonOut.object(out -> {
-            out.array("Volumes", listing.names(call.flag("all")), listing::write);
-            out.texts("Warnings", listing.gaps());
-        }));
+        return new ClusterVolumeList(
+                listing.names(query.all()).stream().map(listing::describe).toList(), listing.gaps());
     }
 
-    private Reply inspect(Call call) throws InterruptedException {
-        String name = name(call);
+    private VolumeDetails inspect(String name, boolean withSizes) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         if (state.volumes().get(name) == null && !isAdministrator.getAsBoolean()) {
             throw notFound(name);
         }
-        VolumeListing listing = listing(state, List.of(name), call.flag("size"));
+        VolumeListing listing = listing(state, List.of(name), withSizes);
         if (!listing.names(true).contains(name)) {
             throw notFound(name);
         }
-        return Reply.json(JsonOut.object(out -> listing.write(out, name)));
+        return listing.describe(name);
     }
 
     private VolumeListing listing(ClusterState state, List<String> names, boolean withSizes)
@@ -159,19 +159,19 @@ public final class ClusterVolumeEndpoints {
                         : nodes.list(state.nodes().values(), names));
     }
 
-    private Reply remove(Call call) throws InterruptedException {
+    private RemovedData remove(TypedCall<RemovedData.VolumeQuery, ?, ?> call) throws InterruptedException {
+        RemovedData.VolumeQuery query = call.query();
         ClusterState state = clusterProvider.cluster().read();
-        VolumeRemoval removal = new VolumeRemoval(clusterProvider, state, name(call), call.flag("force"));
-        if (call.query("node").isEmpty()) {
+        VolumeRemoval removal = new VolumeRemoval(clusterProvider, state, name(call), query.force());
+        if (query.node().isEmpty()) {
             removal.removeAll();
         } else {
-            removal.removeFrom(ObjectLookup.find(state, Kind.NODE, call.query("node")));
+            removal.removeFrom(ObjectLookup.find(state, Kind.NODE, query.node()));
         }
-        return Reply.json(JsonOut.object(out -> out.texts("Warnings", removal.warnings())));
+        return new RemovedData(removal.warnings());
     }
 
-    private Reply release(Call call) throws InterruptedException {
-        String name = name(call);
+    private VolumeOwnership release(String name) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null && state.dataRecords().get(name) != null) {
@@ -190,9 +190,7 @@ public final class ClusterVolumeEndpoints {
                         .setRelease(UpdateVolume.Release.newBuilder().setMissingOn(missingOn)));
     }
 
-    private Reply adopt(Call call) throws InterruptedException {
-        String name = name(call);
-        String reference = call.json().text("Node");
+    private VolumeOwnership adopt(String name, String reference) throws InterruptedException {
         if (reference.isEmpty()) {
             throw new ApiException(400, "Node is required: the node whose copy becomes the current one");
         }
@@ -226,21 +224,19 @@ public final class ClusterVolumeEndpoints {
     }
 
     /** Responds with the changed record and the nodes that now have a stale copy. */
-    private Reply change(String name, UpdateVolume.Builder change) {
+    private VolumeOwnership change(String name, UpdateVolume.Builder change) {
         clusterProvider.execute(command -> command.setUpdateVolume(change.setName(name)));
         ClusterState state = clusterProvider.cluster().localState();
         VolumeRecord volume = Objects.requireNonNullElse(state.volumes().get(name), VolumeRecord.getDefaultInstance());
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Node", VolumeRecords.ownerName(state, volume));
-            out.number("Generation", volume.getGeneration());
-            out.texts(
-                    "StaleCopies",
-                    Stream.concat(
-                                    volume.getStaleCopiesList().stream().map(StaleCopy::getNodeId),
-                                    Replicas.kept(volume).stream().map(RetiredReplica::getNodeId))
-                            .distinct()
-                            .map(nodeId -> VolumeRecords.nodeName(state, nodeId))
-                            .toList());
-        }));
+        return new VolumeOwnership(
+                VolumeRecords.ownerName(state, volume),
+                volume.getGeneration(),
+                false,
+                Stream.concat(
+                                volume.getStaleCopiesList().stream().map(StaleCopy::getNodeId),
+                                Replicas.kept(volume).stream().map(RetiredReplica::getNodeId))
+                        .distinct()
+                        .map(nodeId -> VolumeRecords.nodeName(state, nodeId))
+                        .toList());
     }
 }

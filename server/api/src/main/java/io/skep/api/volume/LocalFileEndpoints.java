@@ -1,11 +1,15 @@
 package io.skep.api.volume;
 
 import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+import io.skep.apitypes.volume.LocalFileQuery;
+import io.skep.apitypes.volume.LocalVolumeCalls;
+import io.skep.apitypes.volume.VolumeFileList;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticFiles;
 import io.skep.certs.PrivateFiles;
@@ -51,20 +55,26 @@ final class LocalFileEndpoints {
     }
 
     void addTo(Router router) {
-        add(router, "GET", "", this::list);
-        add(router, "GET", "/content", this::download);
-        add(router, "POST", "/restore", this::restore);
+        add(
+                router,
+                LocalVolumeCalls.LIST_FILES,
+                call -> call.reply(list(ClusterVolumeEndpoints.name(call), call.query())));
+        add(router, LocalVolumeCalls.DOWNLOAD_FILE, call -> download(ClusterVolumeEndpoints.name(call), call.query()));
+        add(router, LocalVolumeCalls.RESTORE_FILE, this::restore);
     }
 
-    private static void add(Router router, String method, String suffix, Router.Endpoint endpoint) {
-        router.add(method, LocalVolumeEndpoints.PATH + "/{name}/files" + suffix, call -> {
+    private static <R> void add(
+            Router router,
+            ApiRoute<LocalFileQuery, None, R> route,
+            Router.TypedEndpoint<LocalFileQuery, None, R, Reply> endpoint) {
+        router.add(route, Router.InputMode.WHOLE, call -> {
             try {
                 return onPlatformThread(() -> endpoint.handle(call));
             } catch (IOException e) {
                 return Reply.error(
                         500,
-                        "failed to " + (method.equals("GET") ? "read /" : "restore /") + call.query("path")
-                                + " of volume " + call.path("name") + ": " + e.getMessage());
+                        "failed to " + (route.method().equals("GET") ? "read /" : "restore /")
+                                + call.query().path() + " of volume " + call.path("name") + ": " + e.getMessage());
             }
         });
     }
@@ -87,15 +97,14 @@ final class LocalFileEndpoints {
         }
     }
 
-    private LiveFiles files(Call call) throws IOException {
-        String name = ClusterVolumeEndpoints.name(call);
+    private LiveFiles files(String name, LocalFileQuery query) throws IOException {
         Engine engine = engineProvider.engine();
-        if (call.flag("shared")) {
+        if (query.shared()) {
             return LiveFiles.ofShared(name, engine.fences().root());
-        } else if (call.query("bind").isEmpty()) {
+        } else if (query.bind().isEmpty()) {
             return LiveFiles.ofLocal(engine.volumes().require(name));
         }
-        Path source = Path.of(call.query("bind"));
+        Path source = Path.of(query.bind());
         if (!Files.exists(source)) {
             throw EngineException.notFound(source + " is missing on its node; check that its disk is mounted");
         }
@@ -107,27 +116,28 @@ final class LocalFileEndpoints {
         return new LiveFiles(name, real);
     }
 
-    private Reply list(Call call) throws IOException {
-        LiveFiles files = files(call);
-        String path = VolumeFileFormat.path(call);
-        DirectoryPage<String> page = VolumeFileFormat.page(call);
+    private VolumeFileList list(String name, LocalFileQuery query) throws IOException {
+        LiveFiles files = files(name, query);
+        String path = VolumeFileFormat.path(query.path());
+        DirectoryPage<String> page = VolumeFileFormat.page(query.after(), query.match(), query.limit());
         VolumeEntry listed = files.describe(path);
         List<VolumeEntry> entries = listed.isDirectory() ? files.list(path, page) : List.of();
-        return Reply.json(JsonOut.object(out -> VolumeFileFormat.writeListing(out, listed, entries, page)));
+        return VolumeFileFormat.listing(null, listed, entries, page);
     }
 
-    private Reply download(Call call) throws IOException {
-        LiveFiles files = files(call);
-        String path = VolumeFileFormat.path(call);
+    private Reply download(String name, LocalFileQuery query) throws IOException {
+        LiveFiles files = files(name, query);
+        String path = VolumeFileFormat.path(query.path());
         VolumeEntry entry = files.describe(path);
         return VolumeFileFormat.download(
-                call,
+                name,
+                path,
                 entry,
                 response -> onPlatformThread(() -> {
                             OutputStream out = ResponseOutputStream.buffered(response);
                             try (var _ = use(files)) {
                                 if (entry.isDirectory()) {
-                                    files.archive(path, VolumeFileFormat.downloadName(call, entry), out);
+                                    files.archive(path, VolumeFileFormat.downloadName(name, path, entry), out);
                                 } else {
                                     files.read(path, out);
                                 }
@@ -141,10 +151,11 @@ final class LocalFileEndpoints {
      * Downloads the path beside the volume, where no container can redirect restic's writes, and then renames it. The
      * request's body is the repository, and the response's the new path of what was replaced.
      */
-    private Reply restore(Call call) throws IOException, InterruptedException {
-        LiveFiles files = files(call);
-        String name = call.path("name");
-        String path = VolumeFileFormat.path(call);
+    private Reply restore(TypedCall<LocalFileQuery, ?, ?> call) throws IOException, InterruptedException {
+        String name = ClusterVolumeEndpoints.name(call);
+        LocalFileQuery query = call.query();
+        LiveFiles files = files(name, query);
+        String path = VolumeFileFormat.path(query.path());
         boolean mountPoint = HostMounts.isMounted(files.root());
         Path staging = mountPoint
                 ? directories().pathStaging().resolve(name)
@@ -178,10 +189,13 @@ final class LocalFileEndpoints {
         return ResticDirectories.of(settings.dataRoot(), settings.execRoot());
     }
 
-    private Path stage(Call call, String path, Path staging) throws IOException, InterruptedException {
+    private Path stage(TypedCall<LocalFileQuery, ?, ?> call, String path, Path staging)
+            throws IOException, InterruptedException {
         Engine engine = engineProvider.engine();
-        try (ResticFiles snapshot =
-                new ResticFiles(BackupRepository.parseFrom(call.body()), directories(), call.query("snapshot"))) {
+        try (ResticFiles snapshot = new ResticFiles(
+                BackupRepository.parseFrom(call.raw().body()),
+                directories(),
+                call.query().snapshot())) {
             LongAdder below = new LongAdder();
             ResticFiles.Found found = snapshot.find(path, true, entry -> below.add(entry.sizeBytes() + BLOCK_BYTES));
             long needed = below.sum() + found.entry().sizeBytes();

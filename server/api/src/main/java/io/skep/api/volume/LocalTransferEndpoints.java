@@ -1,9 +1,13 @@
 package io.skep.api.volume;
 
 import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.json.QueryParameters;
+import io.skep.apitypes.volume.ImportedVolume;
+import io.skep.apitypes.volume.LocalVolumeCalls;
+import io.skep.apitypes.volume.VolumeExportQuery;
+import io.skep.apitypes.volume.VolumeImportQuery;
 import io.skep.common.EngineException;
 import io.skep.common.MountLabels;
 import io.skep.engine.Engine;
@@ -60,17 +64,24 @@ final class LocalTransferEndpoints {
     }
 
     void addTo(Router router) {
-        String path = LocalVolumeEndpoints.PATH + "/{name}";
-        router.addHijacking("POST", path + "/import", this::receive);
-        router.add("POST", path + "/import/commit", this::commit);
-        router.addHijacking("POST", path + "/export", this::send);
+        router.add(
+                LocalVolumeCalls.IMPORT,
+                Router.InputMode.CONNECTION,
+                call -> receive(ClusterVolumeEndpoints.name(call), call.query()));
+        router.add(
+                LocalVolumeCalls.COMMIT_IMPORT,
+                Router.InputMode.WHOLE,
+                call -> commit(ClusterVolumeEndpoints.name(call), call.query()));
+        router.add(
+                LocalVolumeCalls.EXPORT,
+                Router.InputMode.CONNECTION,
+                call -> send(ClusterVolumeEndpoints.name(call), call.query()));
     }
 
-    private Reply receive(Call call) throws IOException {
-        String name = ClusterVolumeEndpoints.name(call);
+    private Reply receive(String name, VolumeImportQuery query) throws IOException {
         Engine engine = engineProvider.engine();
         requireReplaceable(engine, name);
-        Path source = call.query("path").isEmpty() ? null : source(call.query("path"), engine);
+        Path source = query.path().isEmpty() ? null : source(query.path(), engine);
         Path directory = engine.volumes().staging().openImport(name);
         return transfer(directory, session -> {
             AtomicFiles.delete(directory.resolve(TOKEN));
@@ -85,7 +96,9 @@ final class LocalTransferEndpoints {
             }
             String token = UUID.randomUUID().toString();
             AtomicFiles.write(directory.resolve(TOKEN), token.getBytes(StandardCharsets.UTF_8));
-            return "node=" + call.query("node") + "&token=" + token;
+            // The client gets the commit's query string, without the question mark.
+            return QueryParameters.format(new ImportedVolume.Receipt(query.node(), token))
+                    .substring(1);
         });
     }
 
@@ -128,8 +141,7 @@ final class LocalTransferEndpoints {
     }
 
     /** Responds with the name of the volume that keeps the former data, if there was any. */
-    private synchronized Reply commit(Call call) throws IOException {
-        String name = ClusterVolumeEndpoints.name(call);
+    private synchronized Reply commit(String name, ImportedVolume.Receipt receipt) throws IOException {
         Engine engine = engineProvider.engine();
         requireReplaceable(engine, name);
         VolumeStaging staging = engine.volumes().staging();
@@ -140,7 +152,7 @@ final class LocalTransferEndpoints {
             Path token = directory.resolve(TOKEN);
             if (other != null
                     || !Files.exists(token)
-                    || !Files.readString(token).equals(call.query("token"))) {
+                    || !Files.readString(token).equals(receipt.token())) {
                 throw EngineException.conflict(
                         "another import of volume " + name + " has replaced this one; repeat the command");
             }
@@ -153,8 +165,7 @@ final class LocalTransferEndpoints {
         }
     }
 
-    private Reply send(Call call) throws IOException {
-        String name = ClusterVolumeEndpoints.name(call);
+    private Reply send(String name, VolumeExportQuery query) throws IOException {
         Engine engine = engineProvider.engine();
         Volume volume = engine.volumes().require(name);
         requireLocal(volume);
@@ -162,8 +173,8 @@ final class LocalTransferEndpoints {
             throw EngineException.notFound("the data directory of volume " + name + " is missing on its node");
         }
         Path data = Path.of(volume.getMountpoint());
-        Path kept = call.flag("replace") ? setAside(call.query("path"), engine) : null;
-        Path target = call.query("path").isEmpty() ? null : target(call.query("path"), data);
+        Path kept = query.replace() ? setAside(query.path(), engine) : null;
+        Path target = query.path().isEmpty() ? null : target(query.path(), data);
         List<ContainerRecord> writers =
                 new VolumeUsers(engine.containers(), engine.volumes()).running(name, MountPoint::getWritable);
         return transfer(target == null ? new Object() : target, session -> {

@@ -1,9 +1,11 @@
 package io.skep.api.volume;
 
+import com.google.protobuf.ByteString;
 import io.skep.api.backend.EngineProvider;
-import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.None;
+import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.common.EngineException;
 import io.skep.control.model.ProtoTimes;
 import io.skep.engine.Engine;
@@ -19,8 +21,6 @@ import java.util.Set;
 
 /** Lets managers list and remove this node's volumes. Only node calls reach it; {@link NodeVolumes} is its client. */
 public final class LocalVolumeEndpoints {
-    static final String PATH = "/skep/local-volumes";
-
     private final EngineProvider engineProvider;
 
     public LocalVolumeEndpoints(EngineProvider engineProvider) {
@@ -28,8 +28,11 @@ public final class LocalVolumeEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add("POST", PATH, this::list);
-        router.add("DELETE", PATH + "/{name}", this::remove);
+        router.add(
+                LocalVolumeCalls.LIST,
+                Router.InputMode.WHOLE,
+                call -> list(call.raw().body(), call.query().size()));
+        router.add(LocalVolumeCalls.REMOVE, call -> remove(call.path("name")));
         NodePaths.addToNode(router);
         NodeContents.addToNode(router, engineProvider);
         VolumeComparisonEndpoints.addToNode(router, engineProvider);
@@ -38,14 +41,14 @@ public final class LocalVolumeEndpoints {
     }
 
     /** The body has one name per line, or is empty for all volumes. */
-    private Reply list(Call call) {
-        Set<String> names = Set.copyOf(call.body().toStringUtf8().lines().toList());
+    private Reply list(ByteString body, boolean withSizes) {
+        Set<String> names = Set.copyOf(body.toStringUtf8().lines().toList());
         Engine engine = engineProvider.engineOrNull();
         LocalVolumes.Builder found = LocalVolumes.newBuilder();
         if (engine != null) {
             for (Volume volume : engine.volumes().all()) {
                 if ((names.isEmpty() || names.contains(volume.getName())) && !VolumeGeneration.hasLostData(volume)) {
-                    found.addVolumes(describe(engine.volumes(), volume, call.flag("size")));
+                    found.addVolumes(describe(engine.volumes(), volume, withSizes));
                 }
             }
         }
@@ -78,10 +81,9 @@ public final class LocalVolumeEndpoints {
     }
 
     /** Also removes the stopped task containers that use the volume, which the task history would keep. */
-    private Reply remove(Call call) throws InterruptedException {
-        String name = call.path("name");
+    private None remove(String name) throws InterruptedException {
         Engine engine = engineProvider.engine();
         new VolumeUsers(engine.containers(), engine.volumes()).remove(name);
-        return Reply.empty(204);
+        return None.NONE;
     }
 }

@@ -6,6 +6,7 @@ import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.control.data.DataPlace;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.record.Volume;
@@ -38,7 +39,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Asks nodes whether volumes and host paths have data, and answers that request on a node. */
 final class NodeContents {
-    private static final String PATH = LocalVolumeEndpoints.PATH + "/contents";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** A place on one node. */
@@ -74,7 +74,7 @@ final class NodeContents {
             throws IOException, InterruptedException {
         Map<PlaceOnNode, DataContent> answers = new HashMap<>();
         for (DataContent place : DataContents.parseFrom(
-                        NodeRequests.send(cluster, node, "POST", PATH, question.toByteString()))
+                        NodeRequests.send(cluster, node, LocalVolumeCalls.CONTENTS.at(), question.toByteString()))
                 .getPlacesList()) {
             answers.put(new PlaceOnNode(node.getId(), new DataPlace(place.getSource(), place.getSubpath())), place);
         }
@@ -82,7 +82,10 @@ final class NodeContents {
     }
 
     static void addToNode(Router router, EngineProvider engineProvider) {
-        router.add("POST", PATH, call -> answer(call, engineProvider.engine().volumes()));
+        router.add(
+                LocalVolumeCalls.CONTENTS,
+                Router.InputMode.WHOLE,
+                call -> answer(call.raw(), engineProvider.engine().volumes()));
     }
 
     private static Reply answer(Call call, Volumes volumes) throws IOException, InterruptedException {

@@ -6,6 +6,7 @@ import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.volume.HostPath;
 import io.skep.manager.ClusterAccess;
@@ -24,7 +25,6 @@ import java.util.concurrent.Callable;
 
 /** Asks nodes whether they have the sources of bind mounts, and answers that request on a node. */
 final class NodePaths {
-    private static final String PATH = LocalVolumeEndpoints.PATH + "/bind-sources";
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private NodePaths() {}
@@ -44,15 +44,13 @@ final class NodePaths {
         List<Callable<List<VolumeSurvey.Path>>> calls = nodes.stream()
                 .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS
                         && node.getStatus().getState() != NodeStatus.State.DOWN)
-                .<Callable<List<VolumeSurvey.Path>>>map(node -> () ->
-                        VolumeSurvey.parseFrom(NodeRequests.send(cluster, node, "POST", PATH, body))
-                                .getPathsList()
-                                .stream()
-                                .filter(found -> paths.contains(found.getPath()))
-                                .map(found -> found.toBuilder()
-                                        .setNodeId(node.getId())
-                                        .build())
-                                .toList())
+                .<Callable<List<VolumeSurvey.Path>>>map(node -> () -> VolumeSurvey.parseFrom(
+                                NodeRequests.send(cluster, node, LocalVolumeCalls.BIND_SOURCES.at(), body))
+                        .getPathsList()
+                        .stream()
+                        .filter(found -> paths.contains(found.getPath()))
+                        .map(found -> found.toBuilder().setNodeId(node.getId()).build())
+                        .toList())
                 .toList();
         return ParallelCalls.run(calls, TIMEOUT).stream()
                 .flatMap(found -> found.orElse(List.of()).stream())
@@ -60,7 +58,7 @@ final class NodePaths {
     }
 
     static void addToNode(Router router) {
-        router.add("POST", PATH, NodePaths::inspect);
+        router.add(LocalVolumeCalls.BIND_SOURCES, Router.InputMode.WHOLE, call -> inspect(call.raw()));
     }
 
     private static Reply inspect(Call call) {

@@ -8,6 +8,9 @@ import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.volume.LocalVolumeCalls;
+import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
@@ -20,8 +23,6 @@ import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.NodeStatus;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -83,7 +84,7 @@ final class NodeVolumes {
      * @param names the volumes to list, or none for all
      */
     Map<String, Inventory> list(Collection<Node> nodes, Collection<String> names) throws InterruptedException {
-        return list(nodes, names, "", LIST_TIMEOUT);
+        return list(nodes, names, false, LIST_TIMEOUT);
     }
 
     /** Like {@link #list}, with the sizes from the nodes that measure them in time. */
@@ -93,7 +94,7 @@ final class NodeVolumes {
                 .filter(inventory -> !inventory.volumes().isEmpty())
                 .map(Inventory::node)
                 .toList();
-        list(withVolumes, names, "?size=1", SIZE_TIMEOUT).forEach((nodeId, measured) -> {
+        list(withVolumes, names, true, SIZE_TIMEOUT).forEach((nodeId, measured) -> {
             if (measured.error() == null) {
                 inventories.put(nodeId, measured);
             }
@@ -102,14 +103,14 @@ final class NodeVolumes {
     }
 
     private Map<String, Inventory> list(
-            Collection<Node> nodes, Collection<String> names, String query, Duration timeout)
+            Collection<Node> nodes, Collection<String> names, boolean withSizes, Duration timeout)
             throws InterruptedException {
         ByteString body = ByteString.copyFromUtf8(String.join("\n", names));
         List<Node> sorted = nodes.stream()
                 .sorted(Comparator.comparing((Node node) -> DisplayFormat.name(node)))
                 .toList();
         List<Callable<Inventory>> calls = sorted.stream()
-                .<Callable<Inventory>>map(node -> () -> list(node, query, body))
+                .<Callable<Inventory>>map(node -> () -> list(node, withSizes, body))
                 .toList();
         List<Optional<Inventory>> results = ParallelCalls.run(calls, timeout);
         Map<String, Inventory> inventories = new LinkedHashMap<>();
@@ -121,24 +122,21 @@ final class NodeVolumes {
         return inventories;
     }
 
-    private Inventory list(Node node, String query, ByteString body) throws IOException, InterruptedException {
+    private Inventory list(Node node, boolean withSizes, ByteString body) throws IOException, InterruptedException {
         String unreachable = unreachable(node);
         if (unreachable != null) {
             return new Inventory(node, Map.of(), unreachable);
         }
         Map<String, LocalVolume> volumes = new LinkedHashMap<>();
-        LocalVolumes.parseFrom(NodeRequests.send(cluster, node, "POST", LocalVolumeEndpoints.PATH + query, body))
+        RouteCall<?, ?, ?> call = LocalVolumeCalls.LIST.at().withQuery(new VolumeDetails.Query(withSizes));
+        LocalVolumes.parseFrom(NodeRequests.send(cluster, node, call, body))
                 .getVolumesList()
                 .forEach(volume -> volumes.put(volume.getName(), volume));
         return new Inventory(node, volumes, null);
     }
 
-    /**
-     * Passes a request about a volume's files to a node, and returns its response.
-     *
-     * @param target starts with the volume's name, and may have a query
-     */
-    Reply forward(Call call, Node node, String target, Router.InputMode input) throws InterruptedException {
+    /** Passes a request about a volume's files to a node, and returns its response. */
+    Reply forward(Call call, Node node, RouteCall<?, ?, ?> target, Router.InputMode input) throws InterruptedException {
         String name = DisplayFormat.name(node);
         String unreachable = unreachable(node);
         if (unreachable != null) {
@@ -147,10 +145,10 @@ final class NodeVolumes {
         if (NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {
             throw new ApiException(409, "node " + name + " runs an older Skep version; upgrade it first");
         }
-        String uri = LocalVolumeEndpoints.PATH + "/" + target;
+        String uri = target.uri();
         NodeCallStream<NodeRequest, NodeAnswer> stream = new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
                 .setNodeId(node.getId())
-                .setMethod(call.method())
+                .setMethod(target.route().method())
                 .setUri(uri)
                 .build()));
         return ForwardedCall.forward(uri, input, call, stream, name);
@@ -158,7 +156,6 @@ final class NodeVolumes {
 
     /** Deletes a volume and its data from a node. Succeeds if the node does not have it. */
     void remove(Node node, String name) throws IOException, InterruptedException {
-        String path = LocalVolumeEndpoints.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
-        var _ = NodeRequests.send(cluster, node, "DELETE", path, ByteString.EMPTY);
+        var _ = NodeRequests.call(cluster, node, LocalVolumeCalls.REMOVE.at(name));
     }
 }

@@ -32,7 +32,6 @@ import java.util.function.BooleanSupplier;
 
 /** Compares the index of a file tree with a pinned volume. A manager passes the request to the volume's owner. */
 final class VolumeComparisonEndpoints {
-    private static final String PATH = "/files/compare";
     private static final VolumeComparison NO_DATA = new VolumeComparison(false, true, 0, List.of(), true);
 
     private VolumeComparisonEndpoints() {}
@@ -56,7 +55,7 @@ final class VolumeComparisonEndpoints {
             ClusterProvider clusterProvider,
             boolean administrator)
             throws InterruptedException {
-        String name = ClusterVolumeEndpoints.name(call.raw());
+        String name = ClusterVolumeEndpoints.name(call);
         String stack = call.query().stack();
         if (stack.isEmpty()) {
             throw new ApiException(400, "stack is required: the stack that volume " + name + " belongs to");
@@ -72,7 +71,7 @@ final class VolumeComparisonEndpoints {
             throw new ApiException(503, "the node of volume " + name + " was removed; see \"skep volume ls\"");
         }
         return new NodeVolumes(clusterProvider.cluster())
-                .forward(call.raw(), owner, name + PATH, Router.InputMode.STREAMED);
+                .forward(call.raw(), owner, ShippedFileCalls.COMPARE.at(name), Router.InputMode.STREAMED);
     }
 
     /** An imported volume has no stack of its own. */

@@ -1,15 +1,24 @@
 package io.skep.api.volume;
 
-import io.netty.handler.codec.http.QueryStringEncoder;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.NodeRequests;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
 import io.skep.api.json.SnapshotJson;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.backup.BackupSnapshots;
+import io.skep.apitypes.volume.LocalFileQuery;
+import io.skep.apitypes.volume.LocalVolumeCalls;
+import io.skep.apitypes.volume.RestoredVolumeFile;
+import io.skep.apitypes.volume.VolumeFileList;
+import io.skep.apitypes.volume.VolumeFileQuery;
+import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticFiles;
 import io.skep.backup.restic.ResticSnapshot;
@@ -69,19 +78,20 @@ public final class VolumeFileEndpoints {
         this.permissions = permissions;
     }
 
-    private interface Handler {
-        Reply handle(Call call, ClusterState state, String name) throws IOException, InterruptedException;
+    private interface Handler<Q, R> {
+        Reply handle(TypedCall<Q, None, R> call, ClusterState state, String name)
+                throws IOException, InterruptedException;
     }
 
     public void addTo(Router router) {
-        add(router, "GET", "/snapshots", (_, _, name) -> snapshots(name));
-        add(router, "GET", "/files", this::list);
-        add(router, "GET", "/files/content", this::download);
-        add(router, "POST", "/files/restore", this::restore);
+        add(router, VolumeFileRoutes.SNAPSHOTS, (call, _, name) -> call.reply(snapshots(name)));
+        add(router, VolumeFileRoutes.LIST, this::list);
+        add(router, VolumeFileRoutes.DOWNLOAD, this::download);
+        add(router, VolumeFileRoutes.RESTORE, (call, state, name) -> call.reply(restore(call.query(), state, name)));
     }
 
-    private void add(Router router, String method, String suffix, Handler handler) {
-        router.add(method, "/skep/volumes/{name}" + suffix, call -> {
+    private <Q, R> void add(Router router, ApiRoute<Q, None, R> route, Handler<Q, R> handler) {
+        router.add(route, Router.InputMode.WHOLE, call -> {
             ClusterState state = clusterProvider.cluster().read();
             String name = ClusterVolumeEndpoints.name(call);
             authorize(state, name);
@@ -114,7 +124,7 @@ public final class VolumeFileEndpoints {
         return new BackupRunner(backupCluster.apply(clusterProvider.cluster()), directories);
     }
 
-    private Reply snapshots(String name) throws IOException, InterruptedException {
+    private BackupSnapshots snapshots(String name) throws IOException, InterruptedException {
         List<ResticSnapshot> snapshots =
                 Lookups.requireCluster(clusterProvider.cluster().localState())
                                 .getBackups()
@@ -123,19 +133,19 @@ public final class VolumeFileEndpoints {
                                 .filter(each -> each.tag().equals(ResticSnapshot.volumeTag(name)))
                                 .toList()
                         : List.of();
-        return Reply.json(JsonOut.object(out -> out.array("Snapshots", snapshots, SnapshotJson::write)));
+        return new BackupSnapshots(snapshots.stream().map(SnapshotJson::of).toList());
     }
 
-    private ResticSnapshot snapshot(Call call, String name) throws IOException, InterruptedException {
-        if (!call.query("cluster").isEmpty() && !permissions.get().isAdministrator()) {
+    private ResticSnapshot snapshot(VolumeFileQuery file, String name) throws IOException, InterruptedException {
+        if (!file.cluster().isEmpty() && !permissions.get().isAdministrator()) {
             throw new ApiException(403, "access denied: the backups of another cluster require the admin role");
         }
-        String at = call.query("at");
+        String at = file.at();
         try {
             return backups()
                     .find(
                             ResticSnapshot.volumeTag(name),
-                            call.query("cluster"),
+                            file.cluster(),
                             at.isEmpty() || at.equals(LATEST)
                                     ? null
                                     : OffsetDateTime.parse(at).toInstant());
@@ -148,39 +158,51 @@ public final class VolumeFileEndpoints {
         return new ResticFiles(BackupRunner.settings(state).getRepository(), directories, snapshot.id());
     }
 
-    private static boolean isLive(Call call) {
-        return call.query("at").isEmpty() && call.query("cluster").isEmpty();
+    private static boolean isLive(VolumeFileQuery file) {
+        return file.at().isEmpty() && file.cluster().isEmpty();
     }
 
-    private Reply list(Call call, ClusterState state, String name) throws IOException, InterruptedException {
-        if (isLive(call)) {
-            return forward(call, state, name, "/files");
+    private Reply list(TypedCall<VolumeFileList.Query, None, VolumeFileList> call, ClusterState state, String name)
+            throws IOException, InterruptedException {
+        VolumeFileList.Query query = call.query();
+        VolumeFileQuery file = query.file();
+        if (isLive(file)) {
+            return forward(
+                    call.raw(),
+                    state,
+                    name,
+                    LocalVolumeCalls.LIST_FILES
+                            .at(name)
+                            .withQuery(locate(file, state, name).withPage(query)));
         }
-        String path = VolumeFileFormat.path(call);
-        DirectoryPage<VolumeEntry> page = VolumeFileFormat.page(call);
-        ResticSnapshot snapshot = snapshot(call, name);
+        String path = VolumeFileFormat.path(file.path());
+        DirectoryPage<VolumeEntry> page = VolumeFileFormat.page(query.after(), query.match(), query.limit());
+        ResticSnapshot snapshot = snapshot(file, name);
         try (ResticFiles files = open(state, snapshot)) {
             VolumeEntry listed = files.find(path, false, entry -> page.offer(entry.name(), entry))
                     .entry();
-            return Reply.json(JsonOut.object(out -> {
-                SnapshotJson.write(out, snapshot);
-                VolumeFileFormat.writeListing(out, listed, page.entries(), page);
-            }));
+            return call.reply(VolumeFileFormat.listing(snapshot, listed, page.entries(), page));
         }
     }
 
-    private Reply download(Call call, ClusterState state, String name) throws IOException, InterruptedException {
-        if (isLive(call)) {
-            return forward(call, state, name, "/files/content");
+    private Reply download(TypedCall<VolumeFileQuery, ?, ?> call, ClusterState state, String name)
+            throws IOException, InterruptedException {
+        VolumeFileQuery file = call.query();
+        if (isLive(file)) {
+            return forward(
+                    call.raw(),
+                    state,
+                    name,
+                    LocalVolumeCalls.DOWNLOAD_FILE.at(name).withQuery(locate(file, state, name)));
         }
-        String path = VolumeFileFormat.path(call);
-        ResticSnapshot snapshot = snapshot(call, name);
+        String path = VolumeFileFormat.path(file.path());
+        ResticSnapshot snapshot = snapshot(file, name);
         ResticFiles.Found found;
         try (ResticFiles files = open(state, snapshot)) {
             found = files.find(path, false, _ -> {});
         }
         VolumeEntry entry = found.entry();
-        return VolumeFileFormat.download(call, entry, response -> {
+        return VolumeFileFormat.download(name, path, entry, response -> {
             OutputStream out = ResponseOutputStream.buffered(response);
             try (ResticFiles files = open(state, snapshot)) {
                 files.read(found, in -> {
@@ -189,7 +211,7 @@ public final class VolumeFileEndpoints {
                                 in,
                                 found.location().substring(1) + "/",
                                 entry,
-                                VolumeFileFormat.downloadName(call, entry),
+                                VolumeFileFormat.downloadName(name, path, entry),
                                 out);
                     } else {
                         in.transferTo(out);
@@ -204,8 +226,9 @@ public final class VolumeFileEndpoints {
         });
     }
 
-    private Reply restore(Call call, ClusterState state, String name) throws IOException, InterruptedException {
-        if (VolumeFileFormat.path(call).isEmpty()) {
+    private RestoredVolumeFile restore(VolumeFileQuery file, ClusterState state, String name)
+            throws IOException, InterruptedException {
+        if (VolumeFileFormat.path(file.path()).isEmpty()) {
             throw new ApiException(
                     400,
                     "invalid path: expected a file or directory inside the volume; to restore all of it, run \"skep volume restore "
@@ -216,14 +239,12 @@ public final class VolumeFileEndpoints {
             VolumeRecords.requireNotHeld(before);
         }
         Node node = nodeWithData(state, name);
-        ResticSnapshot snapshot = snapshot(call, name);
-        String uri = LocalVolumeEndpoints.PATH + "/" + target(call, state, name, "/files/restore") + "&snapshot="
-                + snapshot.id();
+        ResticSnapshot snapshot = snapshot(file, name);
+        LocalFileQuery query = locate(file, state, name).withSnapshot(snapshot.id());
         String kept = NodeRequests.send(
                         clusterProvider.cluster(),
                         node,
-                        "POST",
-                        uri,
+                        LocalVolumeCalls.RESTORE_FILE.at(name).withQuery(query),
                         BackupRunner.settings(state).getRepository().toByteString())
                 .toStringUtf8();
         VolumeRecord after = clusterProvider.cluster().read().volumes().get(name);
@@ -231,34 +252,28 @@ public final class VolumeFileEndpoints {
             throw new ApiException(
                     409, "volume " + name + " was moved or replaced during the restore; repeat the command");
         }
-        return Reply.json(JsonOut.object(out -> {
-            SnapshotJson.write(out, snapshot);
-            out.text("Node", DisplayFormat.name(node));
-            out.textOrOmit("Replaced", kept);
-        }));
+        BackupSnapshots.Snapshot source = SnapshotJson.of(snapshot);
+        return new RestoredVolumeFile(
+                source.snapshot(), source.time(), source.tag(), source.generation(), DisplayFormat.name(node), kept);
     }
 
     private static long dataGeneration(VolumeRecord volume) {
         return SharedVolumeRules.isShared(volume) ? volume.getDataGeneration() : volume.getGeneration();
     }
 
-    private Reply forward(Call call, ClusterState state, String name, String suffix) throws InterruptedException {
-        String target = target(call, state, name, suffix);
+    private Reply forward(Call call, ClusterState state, String name, RouteCall<?, ?, ?> target)
+            throws InterruptedException {
         return new NodeVolumes(clusterProvider.cluster())
                 .forward(call, nodeWithData(state, name), target, Router.InputMode.WHOLE);
     }
 
     /** The location of the data comes from the volume's record, and never from the client. */
-    private static String target(Call call, ClusterState state, String name, String suffix) {
-        QueryStringEncoder target = new QueryStringEncoder(name + suffix);
-        target.addParam("path", VolumeFileFormat.path(call));
-        List.of("after", "match", "limit").forEach(key -> target.addParam(key, call.query(key)));
+    private static LocalFileQuery locate(VolumeFileQuery file, ClusterState state, String name) {
+        String path = VolumeFileFormat.path(file.path());
         VolumeRecord volume = state.volumes().get(name);
-        if (volume != null) {
-            target.addParam("bind", volume.getHostPath());
-            target.addParam("shared", String.valueOf(SharedVolumeRules.isShared(volume)));
-        }
-        return target.toString();
+        return volume == null
+                ? LocalFileQuery.of(path, "", false)
+                : LocalFileQuery.of(path, volume.getHostPath(), SharedVolumeRules.isShared(volume));
     }
 
     private Node nodeWithData(ClusterState state, String name) throws InterruptedException {

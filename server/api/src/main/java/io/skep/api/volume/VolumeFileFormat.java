@@ -1,9 +1,11 @@
 package io.skep.api.volume;
 
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
+import io.skep.api.json.SnapshotJson;
+import io.skep.apitypes.backup.BackupSnapshots;
+import io.skep.apitypes.volume.VolumeFileList;
+import io.skep.backup.restic.ResticSnapshot;
 import io.skep.common.files.DirectoryPage;
 import io.skep.common.files.VolumeEntry;
 import io.skep.engine.file.ConfinedRoot;
@@ -12,8 +14,8 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The parameters and responses that the files of live volumes and of backups have in common. */
 final class VolumeFileFormat {
@@ -22,9 +24,8 @@ final class VolumeFileFormat {
 
     private VolumeFileFormat() {}
 
-    /** Returns the request's path without its leading slash. */
-    static String path(Call call) {
-        String path = call.query("path");
+    /** Returns a request's path without its leading slash. */
+    static String path(String path) {
         if (List.of(path.split("/", -1)).contains("..")) {
             throw new ApiException(
                     400, "invalid path \"" + path + "\": expected a path from the volume's root, without \"..\"");
@@ -35,56 +36,74 @@ final class VolumeFileFormat {
         return ConfinedRoot.clean(path);
     }
 
-    static <T> DirectoryPage<T> page(Call call) {
-        String text = call.query("limit");
-        int limit = text.isEmpty() ? LIMIT_DEFAULT : text.matches("[0-9]{1,5}") ? Integer.parseInt(text) : 0;
+    static <T> DirectoryPage<T> page(String after, String match, String limitText) {
+        int limit =
+                limitText.isEmpty() ? LIMIT_DEFAULT : limitText.matches("[0-9]{1,5}") ? Integer.parseInt(limitText) : 0;
         if (limit < 1 || limit > DirectoryPage.LIMIT_MAX) {
-            throw new ApiException(400, "invalid limit \"" + text + "\": expected 1 to " + DirectoryPage.LIMIT_MAX);
+            throw new ApiException(
+                    400, "invalid limit \"" + limitText + "\": expected 1 to " + DirectoryPage.LIMIT_MAX);
         }
-        return new DirectoryPage<>(call.query("after"), call.query("match"), limit);
+        return new DirectoryPage<>(after, match, limit);
     }
 
-    /** As with ls, the listing of anything but a directory has that entry itself. */
-    static void writeListing(JsonOut out, VolumeEntry listed, List<VolumeEntry> entries, DirectoryPage<?> page) {
-        out.text("Type", type(listed));
-        out.array("Entries", listed.isDirectory() ? entries : List.of(listed), (item, entry) -> {
-            item.text("Name", entry.name());
-            item.text("Type", type(entry));
-            item.number("Size", entry.sizeBytes());
-            item.text("Mode", "%04o".formatted(entry.mode()));
-            item.number("UID", entry.uid());
-            item.number("GID", entry.gid());
-            item.text(
-                    "ModifiedAt",
-                    entry.modified().truncatedTo(ChronoUnit.SECONDS).toString());
-            item.textOrOmit("Target", entry.target());
-        });
-        out.number("Total", listed.isDirectory() ? page.total() : 1);
-        out.textOrOmit("Next", page.next());
+    /**
+     * As with ls, the listing of anything but a directory has that entry itself.
+     *
+     * @param backup null for the live volume
+     */
+    static VolumeFileList listing(
+            @Nullable ResticSnapshot backup, VolumeEntry listed, List<VolumeEntry> entries, DirectoryPage<?> page) {
+        BackupSnapshots.Snapshot source = backup == null ? null : SnapshotJson.of(backup);
+        List<VolumeEntry> shown = listed.isDirectory() ? entries : List.of(listed);
+        return new VolumeFileList(
+                source == null ? "" : source.snapshot(),
+                source == null ? null : source.time(),
+                source == null ? "" : source.tag(),
+                source == null ? "" : source.generation(),
+                type(listed),
+                shown.stream().map(VolumeFileFormat::describe).toList(),
+                listed.isDirectory() ? page.total() : 1,
+                page.next());
     }
 
-    private static String type(VolumeEntry entry) {
-        return entry.type().name().toLowerCase(Locale.ROOT);
+    private static VolumeFileList.Entry describe(VolumeEntry entry) {
+        return new VolumeFileList.Entry(
+                entry.name(),
+                type(entry),
+                entry.sizeBytes(),
+                "%04o".formatted(entry.mode()),
+                entry.uid(),
+                entry.gid(),
+                entry.modified().truncatedTo(ChronoUnit.SECONDS).toString(),
+                entry.target());
+    }
+
+    private static VolumeFileList.Type type(VolumeEntry entry) {
+        return switch (entry.type()) {
+            case FILE -> VolumeFileList.Type.FILE;
+            case DIRECTORY -> VolumeFileList.Type.DIRECTORY;
+            case SYMLINK -> VolumeFileList.Type.SYMLINK;
+            case SPECIAL -> VolumeFileList.Type.SPECIAL;
+        };
     }
 
     /** The root directory is named after its volume. */
-    static String downloadName(Call call, VolumeEntry entry) {
-        return entry.isDirectory() && path(call).isEmpty() ? call.path("name") : entry.name();
+    static String downloadName(String volume, String path, VolumeEntry entry) {
+        return entry.isDirectory() && path.isEmpty() ? volume : entry.name();
     }
 
     /** Responds with an attachment, which no browser renders. */
-    static Reply download(Call call, VolumeEntry entry, Reply.StreamBody body) {
+    static Reply download(String volume, String path, VolumeEntry entry, Reply.StreamBody body) {
         if (entry.type() == VolumeEntry.Type.SYMLINK) {
             throw new ApiException(
                     400,
-                    "/" + path(call) + " is a symbolic link" + (entry.target().isEmpty() ? "" : " to " + entry.target())
+                    "/" + path + " is a symbolic link" + (entry.target().isEmpty() ? "" : " to " + entry.target())
                             + "; download its target or its directory");
         } else if (entry.type() == VolumeEntry.Type.SPECIAL) {
-            throw new ApiException(
-                    400, "/" + path(call) + " is a device, socket or FIFO, which has no content to download");
+            throw new ApiException(400, "/" + path + " is a device, socket or FIFO, which has no content to download");
         }
         String name = URLEncoder.encode(
-                        downloadName(call, entry) + (entry.isDirectory() ? ".tar" : ""), StandardCharsets.UTF_8)
+                        downloadName(volume, path, entry) + (entry.isDirectory() ? ".tar" : ""), StandardCharsets.UTF_8)
                 .replace("+", "%20")
                 .replace("*", "%2A");
         return new Reply.Streamed(

@@ -1,12 +1,14 @@
 package io.skep.api.volume;
 
-import io.skep.api.http.JsonOut;
 import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeDetails.CopyStatus;
+import io.skep.apitypes.volume.VolumeDetails.Mount;
+import io.skep.common.Times;
 import io.skep.common.files.ShippedFiles;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
-import io.skep.control.volume.ReplicaStatus;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.VolumeRecords;
@@ -17,27 +19,29 @@ import io.skep.wire.DataRecord;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.Service;
 import io.skep.wire.VolumeRecord;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Joins the volume records with what the nodes have, and writes the result as JSON. */
+/** Joins the volume records with what the nodes have. */
 final class VolumeListing {
     private final ClusterState state;
     private final Map<String, Inventory> inventories;
     private final Map<String, Set<String>> services;
-    private final Map<String, NavigableSet<Use>> mounts = new HashMap<>();
+    private final Map<String, NavigableSet<Mount>> mounts = new HashMap<>();
 
     VolumeListing(ClusterState state, Map<String, Inventory> inventories) {
         this.state = state;
@@ -47,7 +51,7 @@ final class VolumeListing {
             for (NamedMount mount : VolumeRecords.mounts(state, service)) {
                 add(
                         mount.name(),
-                        new Use(
+                        new Mount(
                                 DisplayFormat.serviceName(service),
                                 mount.mount().getTarget(),
                                 true));
@@ -56,26 +60,23 @@ final class VolumeListing {
         for (DataRecord data : state.dataRecords().values()) {
             if (!services.containsKey(data.getSource())) {
                 data.getUsesList()
-                        .forEach(use -> add(data.getSource(), new Use(use.getService(), use.getTarget(), false)));
+                        .forEach(use -> add(data.getSource(), new Mount(use.getService(), use.getTarget(), false)));
             }
         }
     }
 
-    /** A mount of a volume. A volume that no service mounts has its former mounts. */
-    private record Use(String service, String target, boolean inUse) {}
-
-    private void add(String name, Use use) {
+    private void add(String name, Mount use) {
         mounts.computeIfAbsent(
                         name,
-                        _ -> new TreeSet<>(Comparator.comparing(Use::service).thenComparing(Use::target)))
+                        _ -> new TreeSet<>(Comparator.comparing(Mount::service).thenComparing(Mount::target)))
                 .add(use);
     }
 
-    /** A volume on one node. Its status is listed in docs/guides/volumes.md. */
+    /** A volume on one node. */
     private record Copy(
             String nodeId,
             String node,
-            String status,
+            CopyStatus status,
             @Nullable LocalVolume local) {}
 
     /** Returns the names of the records, of the nodes' volumes, and of those that stacks have left on silent nodes. */
@@ -134,66 +135,70 @@ final class VolumeListing {
         return gaps;
     }
 
-    void write(JsonOut out, String name) {
+    VolumeDetails describe(String name) {
         VolumeRecord volume = state.volumes().get(name);
-        out.text("Name", name);
-        out.text("Kind", volume == null ? "local" : volume.getKind().name().toLowerCase(Locale.ROOT));
-        out.texts("Services", services.getOrDefault(name, Set.of()));
-        out.array("Mounts", mounts.getOrDefault(name, Collections.emptyNavigableSet()), (item, use) -> {
-            item.text("Service", use.service());
-            item.text("Target", use.target());
-            item.flag("InUse", use.inUse());
-        });
-        out.textOrOmit("ProjectPath", projectPath(name, volume));
-        (volume == null ? labelsOfCopies(name) : Stream.of(volume.getLabelsMap()))
-                .map(labels -> labels.getOrDefault(CallerPermissions.STACK_LABEL, ""))
-                .max(Comparator.naturalOrder())
-                .ifPresent(stack -> out.text("Stack", stack));
-        if (volume != null) {
-            writeRecord(out, volume);
-        }
-        out.array("Copies", copies(name, volume), (item, copy) -> {
-            item.text("Node", copy.node());
-            item.text("NodeID", copy.nodeId());
-            item.text("Status", copy.status());
-            if (volume != null) {
-                volume.getStaleCopiesList().stream()
-                        .filter(stale -> stale.getNodeId().equals(copy.nodeId()) && stale.hasExpiresAt())
-                        .forEach(stale -> item.time("ExpiresAt", stale.getExpiresAt()));
-            }
-            LocalVolume local = copy.local();
-            if (local != null && local.hasSizeBytes()) {
-                item.number("Size", local.getSizeBytes());
-            }
-        });
+        return new VolumeDetails(
+                name,
+                volume == null ? VolumeDetails.Kind.LOCAL : kind(volume),
+                List.copyOf(services.getOrDefault(name, Set.of())),
+                List.copyOf(mounts.getOrDefault(name, Collections.emptyNavigableSet())),
+                projectPath(name, volume),
+                stack(name, volume),
+                volume == null ? null : VolumeRecords.ownerName(state, volume),
+                volume == null ? null : volume.getNodeId(),
+                volume == null ? null : volume.getGeneration(),
+                volume == null ? null : volume.getAmbiguous(),
+                volume == null ? null : Times.of(volume.getMeta().getCreatedAt()),
+                volume == null ? "" : volume.getHostPath(),
+                volume == null ? null : new TreeMap<>(volume.getLabelsMap()),
+                volume == null || !volume.hasHold() ? null : hold(volume),
+                volume == null || !volume.hasMove() ? null : VolumeMoveEndpoints.describe(state, volume.getMove(), ""),
+                volume == null || !volume.hasReplication() ? null : VolumeReplicationEndpoints.describe(state, volume),
+                volume == null || !volume.hasLastBackup() ? null : lastBackup(volume),
+                copies(name, volume).stream()
+                        .map(copy -> describe(copy, volume))
+                        .toList());
     }
 
-    private void writeRecord(JsonOut out, VolumeRecord volume) {
-        out.text("Node", VolumeRecords.ownerName(state, volume));
-        out.text("NodeID", volume.getNodeId());
-        out.number("Generation", volume.getGeneration());
-        out.flag("Ambiguous", volume.getAmbiguous());
-        out.time("CreatedAt", volume.getMeta().getCreatedAt());
-        out.textOrOmit("HostPath", volume.getHostPath());
-        out.map("Labels", volume.getLabelsMap());
-        if (volume.hasHold()) {
-            out.object("Hold", hold -> {
-                hold.text("Reason", volume.getHold().getReason());
-                hold.time("Since", volume.getHold().getSince());
-            });
-        }
-        if (volume.hasMove()) {
-            out.object("Move", move -> VolumeMoveEndpoints.write(move, state, volume.getMove()));
-        }
-        if (volume.hasReplication()) {
-            out.object("Replication", replication -> VolumeReplicationEndpoints.write(replication, state, volume));
-        }
-        if (volume.hasLastBackup()) {
-            out.object("LastBackup", backup -> {
-                backup.time("Time", volume.getLastBackup().getAt());
-                backup.text("Snapshot", volume.getLastBackup().getSnapshot());
-            });
-        }
+    private static VolumeDetails.Copy describe(Copy copy, @Nullable VolumeRecord volume) {
+        Instant expiresAt = Stream.ofNullable(volume)
+                .flatMap(each -> each.getStaleCopiesList().stream())
+                .filter(stale -> stale.getNodeId().equals(copy.nodeId()) && stale.hasExpiresAt())
+                .map(stale -> Times.of(stale.getExpiresAt()))
+                .findFirst()
+                .orElse(null);
+        LocalVolume local = copy.local();
+        return new VolumeDetails.Copy(
+                copy.node(),
+                copy.nodeId(),
+                copy.status(),
+                expiresAt,
+                local != null && local.hasSizeBytes() ? local.getSizeBytes() : null);
+    }
+
+    private static VolumeDetails.Kind kind(VolumeRecord volume) {
+        return switch (volume.getKind()) {
+            case PINNED -> VolumeDetails.Kind.PINNED;
+            case SHARED -> VolumeDetails.Kind.SHARED;
+            case UNRECOGNIZED -> VolumeDetails.Kind.UNKNOWN;
+        };
+    }
+
+    private @Nullable String stack(String name, @Nullable VolumeRecord volume) {
+        return (volume == null ? labelsOfCopies(name) : Stream.of(volume.getLabelsMap()))
+                .map(labels -> labels.getOrDefault(CallerPermissions.STACK_LABEL, ""))
+                .max(Comparator.naturalOrder())
+                .orElse(null);
+    }
+
+    private static VolumeDetails.Hold hold(VolumeRecord volume) {
+        return new VolumeDetails.Hold(
+                volume.getHold().getReason(), Times.of(volume.getHold().getSince()));
+    }
+
+    private static VolumeDetails.LastBackup lastBackup(VolumeRecord volume) {
+        return new VolumeDetails.LastBackup(
+                Times.of(volume.getLastBackup().getAt()), volume.getLastBackup().getSnapshot());
     }
 
     private List<Copy> copies(String name, @Nullable VolumeRecord volume) {
@@ -207,34 +212,36 @@ final class VolumeListing {
             }
             String standbyId = Replicas.pair(volume).getStandbyId();
             if (!standbyId.isEmpty()) {
-                copies.add(new Copy(
-                        standbyId, VolumeRecords.nodeName(state, standbyId), ReplicaStatus.ofStandby(volume), null));
+                copies.add(new Copy(standbyId, VolumeRecords.nodeName(state, standbyId), standbyStatus(volume), null));
             }
             Replicas.kept(volume)
                     .forEach(kept -> copies.add(new Copy(
-                            kept.getNodeId(), VolumeRecords.nodeName(state, kept.getNodeId()), "stale", null)));
+                            kept.getNodeId(),
+                            VolumeRecords.nodeName(state, kept.getNodeId()),
+                            CopyStatus.STALE,
+                            null)));
             volume.getStaleCopiesList()
                     .forEach(stale -> copies.add(copy(
                             name,
                             stale.getNodeId(),
                             VolumeRecords.nodeName(state, stale.getNodeId()),
-                            volume.getAmbiguous() ? "ambiguous" : "stale")));
+                            volume.getAmbiguous() ? CopyStatus.AMBIGUOUS : CopyStatus.STALE)));
         }
         inventories.forEach((nodeId, inventory) -> {
             if ((volume == null ? inventory.volumes().containsKey(name) : inventory.hasData(name))
                     && copies.stream().noneMatch(copy -> copy.nodeId().equals(nodeId))) {
-                copies.add(copy(name, nodeId, DisplayFormat.name(inventory.node()), "unpinned"));
+                copies.add(copy(name, nodeId, DisplayFormat.name(inventory.node()), CopyStatus.UNPINNED));
             }
         });
         for (Node node : silentHolders(name)) {
             if (copies.stream().noneMatch(copy -> copy.nodeId().equals(node.getId()))) {
-                copies.add(copy(name, node.getId(), DisplayFormat.name(node), "unpinned"));
+                copies.add(copy(name, node.getId(), DisplayFormat.name(node), CopyStatus.UNPINNED));
             }
         }
         return copies;
     }
 
-    private Copy copy(String name, String nodeId, String node, String status) {
+    private Copy copy(String name, String nodeId, String node, CopyStatus status) {
         Inventory inventory = inventories.get(nodeId);
         return new Copy(
                 nodeId,
@@ -243,26 +250,33 @@ final class VolumeListing {
                 inventory == null ? null : inventory.volumes().get(name));
     }
 
-    private String ownerStatus(VolumeRecord volume) {
+    private static CopyStatus standbyStatus(VolumeRecord volume) {
+        if (Replicas.isInSync(volume)) {
+            return CopyStatus.IN_SYNC;
+        }
+        return Replicas.pair(volume).getState() == ReplicaPair.State.SYNCING ? CopyStatus.SYNCING : CopyStatus.OUTDATED;
+    }
+
+    private CopyStatus ownerStatus(VolumeRecord volume) {
         Inventory inventory = inventories.get(volume.getNodeId());
         if (inventory == null || inventory.node().getStatus().getState() == NodeStatus.State.DOWN) {
-            return "unavailable";
+            return CopyStatus.UNAVAILABLE;
         }
         if (volume.getKind() == VolumeRecord.Kind.PINNED
                 && volume.getData() != VolumeRecord.Data.NEW
                 && volume.getHostPath().isEmpty()
                 && inventory.lacks(volume.getName())) {
-            return Replicas.isReplicated(volume) ? "unavailable" : "missing";
+            return Replicas.isReplicated(volume) ? CopyStatus.UNAVAILABLE : CopyStatus.MISSING;
         }
         if (VolumeRecords.isMoving(volume)) {
-            return "moving";
+            return CopyStatus.MOVING;
         }
         if (volume.hasHold()) {
-            return "held";
+            return CopyStatus.HELD;
         }
         if (!RestoredVolumes.awaitedNodes(state, volume).isEmpty()) {
-            return "unconfirmed";
+            return CopyStatus.UNCONFIRMED;
         }
-        return volume.getAmbiguous() ? "ambiguous" : "current";
+        return volume.getAmbiguous() ? CopyStatus.AMBIGUOUS : CopyStatus.CURRENT;
     }
 }

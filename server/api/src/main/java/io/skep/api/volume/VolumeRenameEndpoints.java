@@ -2,11 +2,11 @@ package io.skep.api.volume;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.apitypes.volume.RenameDetails;
+import io.skep.apitypes.volume.StartedRename;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeRenames;
 import io.skep.engine.volume.SharedDataSwap;
@@ -19,7 +19,6 @@ import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeRename;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /skep/volumes/{name}/rename}: starts and follows the rename of a volume. A Skep extension. */
 final class VolumeRenameEndpoints {
-    private static final String PATH = "/skep/volumes/{name}/rename";
     private static final int KEPT_PREFIX_LENGTH_MAX = 200;
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
@@ -39,13 +37,14 @@ final class VolumeRenameEndpoints {
     }
 
     void addTo(Router router) {
-        router.add("POST", PATH, this::start);
-        router.add("GET", PATH, this::inspect);
+        router.add(
+                VolumeRoutes.RENAME,
+                call -> start(ClusterVolumeEndpoints.name(call), call.body().name()));
+        router.add(VolumeRoutes.RENAME_STATUS, call -> inspect(ClusterVolumeEndpoints.name(call), call.query()));
     }
 
-    private Reply start(Call call) throws InterruptedException {
-        String from = ClusterVolumeEndpoints.name(call);
-        String to = ClusterVolumeEndpoints.checkedName(call.json().text("Name"));
+    private StartedRename start(String from, String newName) throws InterruptedException {
+        String to = ClusterVolumeEndpoints.checkedName(newName);
         ClusterState state = clusterProvider.cluster().read();
         VolumeRecord volume = state.volumes().get(from);
         VolumeRename request = volume != null && VolumeRenames.isActive(volume)
@@ -55,10 +54,7 @@ final class VolumeRenameEndpoints {
                 .execute(command -> command.setUpdateVolume(
                         UpdateVolume.newBuilder().setName(from).setRename(request)))
                 .getId();
-        return Reply.json(JsonOut.object(out -> {
-            out.text("ID", id);
-            out.flag("HasBackups", volume != null && volume.hasLastBackup());
-        }));
+        return new StartedRename(id, volume != null && volume.hasLastBackup());
     }
 
     private VolumeRename request(ClusterState state, String from, String to) throws InterruptedException {
@@ -119,10 +115,9 @@ final class VolumeRenameEndpoints {
     }
 
     /** Waits a few seconds for the end of the rename {@code id} to the name {@code to}. */
-    private Reply inspect(Call call) throws InterruptedException {
-        List<String> names =
-                List.of(ClusterVolumeEndpoints.name(call), ClusterVolumeEndpoints.checkedName(call.query("to")));
-        String id = call.query("id");
+    private RenameDetails inspect(String from, RenameDetails.Query query) throws InterruptedException {
+        List<String> names = List.of(from, ClusterVolumeEndpoints.checkedName(query.to()));
+        String id = query.id();
         ClusterAccess cluster = clusterProvider.cluster();
         var _ = cluster.read();
         ClusterState state = cluster.awaitLocalState(
@@ -141,15 +136,21 @@ final class VolumeRenameEndpoints {
                 && node != null
                 && inventory(node, List.of(rename.getKeptName())).volumes().containsKey(rename.getKeptName());
         Map<String, Set<String>> services = VolumeRecords.serviceNames(state);
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Phase", rename.getPhase().name().toLowerCase(Locale.ROOT));
-            out.textOrOmit("Error", rename.getError());
-            out.text("Node", node == null ? rename.getNodeId() : DisplayFormat.name(node));
-            out.flag("NodeDown", node == null || NodeVolumes.unreachable(node) != null);
-            out.text("Replaced", kept ? rename.getKeptName() : "");
-            out.object("From", side -> write(side, state, rename.getFrom(), services));
-            out.object("To", side -> write(side, state, rename.getTo(), services));
-        }));
+        RenameDetails.Phase phase = switch (rename.getPhase()) {
+            case STOPPING -> RenameDetails.Phase.STOPPING;
+            case RENAMING -> RenameDetails.Phase.RENAMING;
+            case COMPLETED -> RenameDetails.Phase.COMPLETED;
+            case FAILED -> RenameDetails.Phase.FAILED;
+            case UNRECOGNIZED -> RenameDetails.Phase.UNKNOWN;
+        };
+        return new RenameDetails(
+                phase,
+                rename.getError(),
+                node == null ? rename.getNodeId() : DisplayFormat.name(node),
+                node == null || NodeVolumes.unreachable(node) != null,
+                kept ? rename.getKeptName() : "",
+                side(state, rename.getFrom(), services),
+                side(state, rename.getTo(), services));
     }
 
     /** Either record may be gone once the rename has ended. */
@@ -162,11 +163,10 @@ final class VolumeRenameEndpoints {
                 .orElse(null);
     }
 
-    private static void write(JsonOut out, ClusterState state, String name, Map<String, Set<String>> services) {
+    private static RenameDetails.Side side(ClusterState state, String name, Map<String, Set<String>> services) {
         VolumeRecord volume = Objects.requireNonNullElse(state.volumes().get(name), VolumeRecord.getDefaultInstance());
-        out.texts("Services", services.getOrDefault(name, Set.of()));
-        out.texts(
-                "StaleCopies",
+        return new RenameDetails.Side(
+                List.copyOf(services.getOrDefault(name, Set.of())),
                 volume.getStaleCopiesList().stream()
                         .map(copy -> VolumeRecords.nodeName(state, copy.getNodeId()))
                         .toList());

@@ -1,11 +1,12 @@
 package io.skep.api.volume;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
-import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.volume.ReplicationDetails;
+import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.common.ReplicaPorts;
+import io.skep.common.Times;
 import io.skep.control.volume.ReplicaStatus;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -14,12 +15,9 @@ import io.skep.wire.RetiredReplica;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReplication;
-import java.util.Locale;
 
 /** {@code /skep/volumes/{name}/replication}: turns replication on and off, and follows it. A Skep extension. */
 final class VolumeReplicationEndpoints {
-    private static final String PATH = "/skep/volumes/{name}/replication";
-
     private final ClusterProvider clusterProvider;
 
     VolumeReplicationEndpoints(ClusterProvider clusterProvider) {
@@ -27,50 +25,61 @@ final class VolumeReplicationEndpoints {
     }
 
     void addTo(Router router) {
-        router.add("POST", PATH, call -> change(call, true));
-        router.add("DELETE", PATH, call -> change(call, false));
-        router.add("GET", PATH, call -> reply(clusterProvider.cluster().read(), ClusterVolumeEndpoints.name(call)));
+        router.add(VolumeReplicationRoutes.ENABLE, call -> change(call, true));
+        router.add(VolumeReplicationRoutes.DISABLE, call -> change(call, false));
+        router.add(
+                VolumeReplicationRoutes.INSPECT,
+                call -> reply(clusterProvider.cluster().read(), ClusterVolumeEndpoints.name(call)));
     }
 
-    private Reply change(Call call, boolean wanted) {
+    private ReplicationDetails change(TypedCall<?, ?, ?> call, boolean wanted) {
         String name = ClusterVolumeEndpoints.name(call);
         clusterProvider.execute(command ->
                 command.setUpdateVolume(UpdateVolume.newBuilder().setName(name).setReplicate(wanted)));
         return reply(clusterProvider.cluster().localState(), name);
     }
 
-    private static Reply reply(ClusterState state, String name) {
+    private static ReplicationDetails reply(ClusterState state, String name) {
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null) {
             throw ClusterVolumeEndpoints.notFound(name);
         }
-        return Reply.json(JsonOut.object(out -> write(out, state, volume)));
+        return describe(state, volume);
     }
 
-    static void write(JsonOut out, ClusterState state, VolumeRecord volume) {
+    static ReplicationDetails describe(ClusterState state, VolumeRecord volume) {
         VolumeReplication replication = volume.getReplication();
         ReplicaPair pair = replication.getPair();
-        boolean installing = replication.getRetiredList().stream()
-                .anyMatch(replica -> replica.getAction() == RetiredReplica.Action.INSTALL);
-        out.flag("Wanted", replication.getWanted());
-        out.text(
-                "State",
-                replication.hasPair()
-                        ? pair.getState().name().toLowerCase(Locale.ROOT).replace('_', '-')
-                        : installing ? "reverting" : "off");
-        out.text("Message", ReplicaStatus.describe(state, volume));
-        out.textOrOmit("Error", replication.getError());
-        out.textOrOmit("Obstacle", ReplicaStatus.failoverObstacle(state, volume));
-        out.text("Primary", VolumeRecords.ownerName(state, volume));
-        out.text("Standby", VolumeRecords.nodeName(state, pair.getStandbyId()));
-        out.text("StandbyID", pair.getStandbyId());
-        if (replication.hasPair()) {
-            out.number("Size", pair.getSizeBytes());
-            out.number("Port", ReplicaPorts.of(pair.getNumber()));
-            out.flag("Encrypted", pair.getEncrypted());
+        return new ReplicationDetails(
+                replication.getWanted(),
+                stateOf(replication),
+                ReplicaStatus.describe(state, volume),
+                replication.getError(),
+                ReplicaStatus.failoverObstacle(state, volume),
+                VolumeRecords.ownerName(state, volume),
+                VolumeRecords.nodeName(state, pair.getStandbyId()),
+                pair.getStandbyId(),
+                replication.hasPair() ? pair.getSizeBytes() : null,
+                replication.hasPair() ? ReplicaPorts.of(pair.getNumber()) : null,
+                replication.hasPair() ? pair.getEncrypted() : null,
+                pair.hasInSyncUntil() ? Times.of(pair.getInSyncUntil()) : null);
+    }
+
+    private static ReplicationDetails.State stateOf(VolumeReplication replication) {
+        if (!replication.hasPair()) {
+            boolean installing = replication.getRetiredList().stream()
+                    .anyMatch(replica -> replica.getAction() == RetiredReplica.Action.INSTALL);
+            return installing ? ReplicationDetails.State.REVERTING : ReplicationDetails.State.OFF;
         }
-        if (pair.hasInSyncUntil()) {
-            out.time("InSyncUntil", pair.getInSyncUntil());
-        }
+        return switch (replication.getPair().getState()) {
+            case CONVERTING -> ReplicationDetails.State.CONVERTING;
+            case ALONE -> ReplicationDetails.State.ALONE;
+            case SYNCING -> ReplicationDetails.State.SYNCING;
+            case IN_SYNC -> ReplicationDetails.State.IN_SYNC;
+            case PROMOTING -> ReplicationDetails.State.PROMOTING;
+            case RECOVERING -> ReplicationDetails.State.RECOVERING;
+            case REVERTING -> ReplicationDetails.State.REVERTING;
+            case UNRECOGNIZED -> ReplicationDetails.State.UNKNOWN;
+        };
     }
 }

@@ -6,9 +6,15 @@ import io.skep.api.backend.NodeRequests;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.volume.ImportedVolume;
+import io.skep.apitypes.volume.LocalVolumeCalls;
+import io.skep.apitypes.volume.VolumeExportQuery;
+import io.skep.apitypes.volume.VolumeImportQuery;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.ShellWords;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
@@ -22,8 +28,6 @@ import io.skep.wire.Task;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -42,16 +46,17 @@ final class VolumeTransferEndpoints {
     }
 
     void addTo(Router router) {
-        router.addHijacking("POST", "/skep/volumes/{name}/import", this::receive);
-        router.add("POST", "/skep/volumes/{name}/import/commit", this::commit);
-        router.addHijacking("POST", "/skep/volumes/{name}/export", this::send);
+        router.add(VolumeRoutes.IMPORT, Router.InputMode.CONNECTION, this::receive);
+        router.add(VolumeRoutes.COMMIT_IMPORT, call -> commit(ClusterVolumeEndpoints.name(call), call.query()));
+        router.add(VolumeRoutes.EXPORT, Router.InputMode.CONNECTION, this::send);
     }
 
-    private Reply receive(Call call) throws InterruptedException {
+    private Reply receive(TypedCall<VolumeImportQuery, ?, ?> call) throws InterruptedException {
+        VolumeImportQuery query = call.query();
         String name = ClusterVolumeEndpoints.name(call);
-        ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, call.query("path"));
+        ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, query.path());
         requireReplaceable(state, name);
-        Node node = namedOrOwner(call, state, name);
+        Node node = namedOrOwner(query.node(), query.path(), state, name);
         if (node == null) {
             List<Node> holders = holders(state, name);
             node = holders.isEmpty()
@@ -59,23 +64,23 @@ final class VolumeTransferEndpoints {
                     : only(holders, name);
         }
         requireNoIdleReplica(state, name, node);
-        return forward(call, node, name + "/import");
+        return forward(
+                call.raw(),
+                node,
+                LocalVolumeCalls.IMPORT.at(name).withQuery(new VolumeImportQuery(node.getId(), query.path())));
     }
 
-    private Reply commit(Call call) throws InterruptedException {
-        String name = ClusterVolumeEndpoints.name(call);
+    private ImportedVolume commit(String name, ImportedVolume.Receipt receipt) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         requireReplaceable(state, name);
-        Node node = ObjectLookup.find(state, Kind.NODE, call.query("node"));
+        Node node = ObjectLookup.find(state, Kind.NODE, receipt.node());
         requireNoIdleReplica(state, name, node);
         String kept;
         try {
             kept = NodeRequests.send(
                             clusterProvider.cluster(),
                             node,
-                            "POST",
-                            LocalVolumeEndpoints.PATH + "/" + name + "/import/commit?token="
-                                    + encode(call.query("token")),
+                            LocalVolumeCalls.COMMIT_IMPORT.at(name).withQuery(receipt),
                             ByteString.EMPTY)
                     .toStringUtf8();
         } catch (IOException e) {
@@ -87,22 +92,20 @@ final class VolumeTransferEndpoints {
                 .setAdopt(UpdateVolume.Adopt.newBuilder().setNodeId(node.getId()))));
         ClusterState after = clusterProvider.cluster().localState();
         VolumeRecord volume = Objects.requireNonNullElse(after.volumes().get(name), VolumeRecord.getDefaultInstance());
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Node", DisplayFormat.name(node));
-            out.text("Replaced", kept);
-            out.texts(
-                    "StaleCopies",
-                    volume.getStaleCopiesList().stream()
-                            .map(copy -> VolumeRecords.nodeName(after, copy.getNodeId()))
-                            .toList());
-        }));
+        return new ImportedVolume(
+                DisplayFormat.name(node),
+                kept,
+                volume.getStaleCopiesList().stream()
+                        .map(copy -> VolumeRecords.nodeName(after, copy.getNodeId()))
+                        .toList());
     }
 
-    private Reply send(Call call) throws InterruptedException {
+    private Reply send(TypedCall<VolumeExportQuery, ?, ?> call) throws InterruptedException {
+        VolumeExportQuery query = call.query();
         String name = ClusterVolumeEndpoints.name(call);
-        ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, call.query("path"));
+        ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, query.path());
         requireNoBind(state, name);
-        Node node = namedOrOwner(call, state, name);
+        Node node = namedOrOwner(query.node(), query.path(), state, name);
         if (node == null) {
             node = onlyHolder(state, name);
         }
@@ -115,14 +118,19 @@ final class VolumeTransferEndpoints {
                     "the data of volume " + name + " is on node " + VolumeRecords.ownerName(state, volume)
                             + "; export it to a directory of that node, or without --node to this computer");
         }
-        return forward(call, node, name + "/export");
+        return forward(
+                call.raw(),
+                node,
+                LocalVolumeCalls.EXPORT
+                        .at(name)
+                        .withQuery(new VolumeExportQuery(node.getId(), query.path(), query.replace())));
     }
 
-    private static @Nullable Node namedOrOwner(Call call, ClusterState state, String name) {
-        if (!call.query("node").isEmpty()) {
-            return ObjectLookup.findReadyNode(state, call.query("node"));
+    private static @Nullable Node namedOrOwner(String node, String path, ClusterState state, String name) {
+        if (!node.isEmpty()) {
+            return ObjectLookup.findReadyNode(state, node);
         }
-        if (!call.query("path").isEmpty()) {
+        if (!path.isEmpty()) {
             throw new ApiException(400, "path requires node: the node that has the directory");
         }
         VolumeRecord volume = state.volumes().get(name);
@@ -215,17 +223,7 @@ final class VolumeTransferEndpoints {
         }
     }
 
-    private Reply forward(Call call, Node node, String path) throws InterruptedException {
-        return new NodeVolumes(clusterProvider.cluster())
-                .forward(
-                        call,
-                        node,
-                        path + "?node=" + node.getId() + "&path=" + encode(call.query("path")) + "&replace="
-                                + call.flag("replace"),
-                        Router.InputMode.CONNECTION);
-    }
-
-    private static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    private Reply forward(Call call, Node node, RouteCall<?, ?, ?> target) throws InterruptedException {
+        return new NodeVolumes(clusterProvider.cluster()).forward(call, node, target, Router.InputMode.CONNECTION);
     }
 }

@@ -1,7 +1,7 @@
 package io.skep.backup.mount;
 
+import io.skep.apitypes.backup.BackupOverview.Protection;
 import io.skep.apitypes.finding.Hint;
-import io.skep.backup.mount.MountStatus.Protection;
 import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
@@ -250,7 +250,7 @@ public final class MountCoverage {
             return;
         }
         if (BackupLabels.targetsBackedUpElsewhere(service.getSpec()).contains(BackupLabels.cleanPath(target))) {
-            add(target, source, Protection.ELSEWHERE, "by the service's label");
+            add(target, source, Protection.BACKED_UP_ELSEWHERE, "by the service's label");
             return;
         }
         boolean windows = MountLabels.isWindowsPath(target);

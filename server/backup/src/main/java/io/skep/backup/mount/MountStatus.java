@@ -1,5 +1,6 @@
 package io.skep.backup.mount;
 
+import io.skep.apitypes.backup.BackupOverview.Protection;
 import io.skep.apitypes.finding.Hint;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
@@ -14,25 +15,6 @@ import java.util.List;
  */
 public record MountStatus(
         Service service, String target, String source, Protection protection, String reason, List<Hint> hints) {
-    /** What becomes of a mount's data if its node is lost. */
-    public enum Protection {
-        BACKED_UP("backed up"),
-        ELSEWHERE("backed up elsewhere"),
-        DISPOSABLE("disposable"),
-        UNPROTECTED("unprotected"),
-        NOT_DATA("not data");
-
-        private final String text;
-
-        Protection(String text) {
-            this.text = text;
-        }
-
-        public String text() {
-            return text;
-        }
-    }
-
     public String serviceName() {
         return DisplayFormat.serviceName(service);
     }

@@ -3,6 +3,7 @@ package io.skep.backup.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -76,7 +77,7 @@ final class MountCoverageTest {
 
     private List<String> rows() {
         return MountCoverage.of(state()).stream()
-                .map(mount -> mount.target() + " " + mount.protection().text())
+                .map(mount -> mount.target() + " " + JsonEnums.name(mount.protection()))
                 .toList();
     }
 

@@ -1,7 +1,8 @@
 package io.skep.cli.stack;
 
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.PollLoop;
 import java.io.IOException;
@@ -23,8 +24,8 @@ final class StackCertificates {
     static void awaitOrWarn(ApiClient api, String stack, PrintWriter err) throws InterruptedException {
         try {
             List<String> names = PollLoop.every(POLL_INTERVAL).until(attempt -> {
-                List<JsonView> routes = api.find("/skep/proxy").list("Routes").stream()
-                        .filter(route -> route.text("Service").startsWith(stack + "_"))
+                List<ProxyDetails.Route> routes = api.findOrEmpty(HttpsProxyRoutes.STATUS.at()).routes().stream()
+                        .filter(route -> route.service().startsWith(stack + "_"))
                         .toList();
                 return attempt < ATTEMPTS_MAX && !names(routes, "pending").isEmpty()
                         ? Optional.empty()
@@ -39,10 +40,10 @@ final class StackCertificates {
         }
     }
 
-    private static List<String> names(List<JsonView> routes, String states) {
+    private static List<String> names(List<ProxyDetails.Route> routes, String states) {
         return routes.stream()
-                .filter(route -> route.text("Certificate").matches(states))
-                .map(route -> route.text("Host"))
+                .filter(route -> route.certificate().matches(states))
+                .map(route -> route.host())
                 .distinct()
                 .toList();
     }

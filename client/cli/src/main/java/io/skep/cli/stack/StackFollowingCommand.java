@@ -8,6 +8,8 @@ import io.skep.apitypes.follow.FollowedStackDetails;
 import io.skep.apitypes.follow.FollowedStackDetails.Deployment;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
@@ -139,12 +141,12 @@ final class StackFollowingCommand implements Callable<Integer> {
         if (path.isEmpty()) {
             return "";
         }
-        JsonView proxy = api.get("/skep/proxy");
-        String port = proxy.number("HTTPSPort") == 443 ? "" : ":" + proxy.number("HTTPSPort");
-        return proxy.list("Routes").stream()
-                .filter(_ -> proxy.flag("Enabled"))
-                .min(Comparator.comparing(route -> route.text("Access").equals("lan")))
-                .map(route -> "https://" + route.text("Host") + port + path)
+        ProxyDetails proxy = api.call(HttpsProxyRoutes.STATUS.at());
+        String port = proxy.httpsPort() == 443 ? "" : ":" + proxy.httpsPort();
+        return proxy.routes().stream()
+                .filter(_ -> proxy.enabled())
+                .min(Comparator.comparing(route -> route.access() == ProxyDetails.Access.LAN))
+                .map(route -> "https://" + route.host() + port + path)
                 .orElse("none; it needs the proxy, with at least one name");
     }
 

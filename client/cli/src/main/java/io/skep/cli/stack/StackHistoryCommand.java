@@ -4,7 +4,7 @@ import io.skep.apitypes.stack.DeploymentHistory;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
-import io.skep.cli.engine.JsonFields;
+import io.skep.cli.engine.ResponseText;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRollback;
@@ -47,7 +47,7 @@ final class StackHistoryCommand implements Callable<Integer> {
         } else {
             DeploymentHistory typed = DeploymentRoutes.HISTORY.response().read(history);
             new StackHistoryText(stack, typed).lines().forEach(terminal.out()::println);
-            typed.warnings().forEach(warning -> terminal.err().println("WARNING: " + JsonFields.printable(warning)));
+            ResponseText.printWarnings(terminal, typed.warnings());
         }
         return 0;
     }

@@ -1,6 +1,8 @@
 package io.skep.cli.stack;
 
 import io.skep.apitypes.follow.FollowRoutes;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.DurationConverter;
@@ -9,12 +11,12 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.volume.VolumePaths;
 import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
 import io.skep.compose.deploy.StackVolumes;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -112,17 +114,16 @@ final class StackRemoveCommand implements Callable<Integer> {
     private void list(StackVolumes volumes) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("VOLUME", "NODE", "STATUS", "SIZE", "LAST BACKUP", "PATH"));
-        for (JsonView volume : volumes.deleted()) {
-            for (JsonView copy : volume.list("Copies").isEmpty() ? List.of(JsonView.EMPTY) : volume.list("Copies")) {
-                rows.add(Stream.of(
-                                volume.text("Name"),
-                                copy.text("Node"),
-                                copy.text("Status"),
-                                copy.has("Size") ? ByteSizes.format(copy.number("Size")) : "",
-                                volume.text("LastBackup", "Time").replaceAll("\\..*Z$", "Z"),
-                                VolumePaths.describe(volume))
-                        .map(cell -> cell.isEmpty() ? "-" : JsonFields.printable(cell))
-                        .toList());
+        for (VolumeDetails volume : volumes.deleted()) {
+            if (volume.copies().isEmpty()) {
+                rows.add(row(volume, "", "", ""));
+            }
+            for (VolumeDetails.Copy copy : volume.copies()) {
+                rows.add(row(
+                        volume,
+                        copy.node(),
+                        JsonEnums.name(copy.status()),
+                        copy.size() == null ? "" : ByteSizes.format(copy.size())));
             }
         }
         if (volumes.deleted().isEmpty()) {
@@ -133,6 +134,15 @@ final class StackRemoveCommand implements Callable<Integer> {
         }
         volumes.kept().forEach((name, reason) -> output.print(name + " is kept: " + reason));
         volumes.warnings().forEach(warning -> terminal.err().println("WARNING: " + JsonFields.printable(warning)));
+    }
+
+    private static List<String> row(VolumeDetails volume, String node, String status, String size) {
+        String backup = volume.lastBackup() == null
+                ? ""
+                : volume.lastBackup().time().truncatedTo(ChronoUnit.SECONDS).toString();
+        return Stream.of(volume.name(), node, status, size, backup, VolumePaths.describe(volume))
+                .map(cell -> cell.isEmpty() ? "-" : JsonFields.printable(cell))
+                .toList();
     }
 
     private void reportRemoved(StackApi api, String name) throws IOException {

@@ -3,24 +3,12 @@ package io.skep.cli.volume;
 import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.apitypes.volume.VolumeDetails;
-import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.common.JsonView;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The column PATH in listings of volumes. */
 public final class VolumePaths {
     private VolumePaths() {}
-
-    public static String describe(JsonView volume) {
-        try {
-            return describe(VolumeRoutes.INSPECT.response().read(volume));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
 
     /** Returns the mount targets, after the path in the project or on the host as in a Compose file. */
     public static String describe(VolumeDetails volume) {

@@ -3,6 +3,8 @@ package io.skep.compose.commit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
+import io.skep.apitypes.registry.RegistryOverview;
+import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.apitypes.stack.BuildOutputLine;
 import io.skep.apitypes.stack.DirectoryBuildRequest;
 import io.skep.apitypes.stack.StackRoutes;
@@ -60,8 +62,8 @@ final class CommitBuilds {
 
     /** @param inputs by the name of their service */
     Result build(StackModel stack, Map<String, BuildInputs> inputs) throws IOException {
-        JsonView registry = api.get("/skep/registry");
-        if (!registry.flag("Enabled")) {
+        RegistryOverview registry = api.call(RegistryRoutes.STATUS.at());
+        if (!registry.enabled()) {
             throw new IOException(
                     "the stack builds images, which needs the cluster registry; run \"skep registry up\", and then: skep stack sync --force "
                             + stack.name());
@@ -78,7 +80,7 @@ final class CommitBuilds {
             }
             BuildInputs own = Objects.requireNonNull(inputs.get(service.name()));
             byImageName.forEach((name, image) -> own.offerImage(name, image.reference()));
-            String tag = "localhost:" + registry.number("Port") + "/" + build.repository() + ":latest";
+            String tag = "localhost:" + registry.port() + "/" + build.repository() + ":latest";
             Built built = build.platforms().isEmpty()
                     ? buildForNodes(service.name(), own, tag, nodes)
                     : buildUnlessCurrent(service.name(), own, tag, build.platforms());

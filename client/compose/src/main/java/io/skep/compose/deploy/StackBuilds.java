@@ -1,5 +1,7 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.registry.RegistryOverview;
+import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.common.JsonView;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.ImagePlatforms;
@@ -39,14 +41,14 @@ public final class StackBuilds {
     /** Returns the images by the name of their service. */
     public Map<String, ServiceImage> build(StackModel stack) throws IOException, InterruptedException {
         Map<String, ServiceImage> images = new HashMap<>();
-        JsonView registry = api.get("/skep/registry");
+        RegistryOverview registry = api.call(RegistryRoutes.STATUS.at());
         for (StackModel.Service service : stack.services()) {
             StackModel.Build build = service.build();
             if (build == null) {
                 continue;
             }
             // Without a host, nodes would look for the image on Docker Hub first.
-            String host = registry.flag("Enabled") ? "localhost:" + registry.number("Port") : "localhost";
+            String host = registry.enabled() ? "localhost:" + registry.port() : "localhost";
             String tag = service.image().startsWith(host + "/")
                     ? ServiceImage.familiar(service.image())
                     : host + "/" + build.repository() + ":latest";
@@ -54,7 +56,7 @@ public final class StackBuilds {
             List<String> arguments = new ArrayList<>(List.of("build", "--tag=" + tag));
             arguments.addAll(build.arguments());
             require(service, "build", docker.run(arguments, build.environment(), build.dockerfile()));
-            if (registry.flag("Enabled")) {
+            if (registry.enabled()) {
                 require(service, "push", docker.run(List.of("push", "--quiet", tag), Map.of(), ""));
                 images.put(service.name(), ServiceImage.resolve(api, tag, ""));
             } else {

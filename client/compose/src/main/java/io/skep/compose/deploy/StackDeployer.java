@@ -19,7 +19,7 @@ public final class StackDeployer {
     private static final Duration TIMEOUT_MAX = Duration.ofHours(24);
 
     /** The feature level at which the leader carries out plain deployments too. */
-    static final int LEADER_LEVEL = 6;
+    public static final int LEADER_LEVEL = 6;
 
     /**
      * How to follow a deployment.

@@ -8,6 +8,10 @@ import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackCheckResult;
 import io.skep.apitypes.stack.StackRoutes;
+import io.skep.apitypes.volume.StackDataRoutes;
+import io.skep.apitypes.volume.UsedData;
+import io.skep.apitypes.volume.VolumePolicyStatus;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
@@ -74,7 +78,7 @@ public final class StackPlanner {
         }
         try {
             boolean upgraded = api.call(ClusterRoutes.FEATURES.at()).level() >= DeployedStack.LEVEL;
-            JsonView policy = api.get("/skep/volume-policy");
+            VolumePolicyStatus policy = api.call(VolumeRoutes.POLICY.at());
             return new DeployedStack(specs, upgraded, pinnedByPolicy(policy), earlier(api, stack, policy));
         } catch (ApiStatusException e) {
 
@@ -85,10 +89,12 @@ public final class StackPlanner {
         }
     }
 
-    private static DeployedStack.Earlier earlier(StackApi api, String stack, JsonView policy) throws IOException {
-        List<JsonView> mounts;
+    private static DeployedStack.Earlier earlier(StackApi api, String stack, VolumePolicyStatus policy)
+            throws IOException {
+        List<UsedData.Mount> mounts;
         try {
-            mounts = api.get("/skep/data?stack=" + ApiRequest.encode(stack)).list("Mounts");
+            mounts = api.call(StackDataRoutes.LIST.at().withQuery(new UsedData.Query(stack)))
+                    .mounts();
         } catch (ApiStatusException e) {
             if (!StackApi.isUnsupported(e)) {
                 throw e;
@@ -96,22 +102,20 @@ public final class StackPlanner {
             mounts = List.of();
         }
         return new DeployedStack.Earlier(
-                policy.list("Volumes").stream()
-                        .filter(volume -> !volume.text("Node").isEmpty())
-                        .map(volume -> volume.text("Name"))
+                policy.volumes().stream()
+                        .filter(volume -> !volume.node().isEmpty())
+                        .map(volume -> volume.name())
                         .collect(Collectors.toSet()),
                 mounts.stream()
-                        .filter(mount -> mount.text("Type").equals("bind")
-                                && mount.text("Status").equals("current"))
-                        .map(mount -> mount.text("Source"))
+                        .filter(mount ->
+                                mount.type() == UsedData.Type.BIND && mount.status() == UsedData.Status.CURRENT)
+                        .map(mount -> mount.source())
                         .collect(Collectors.toSet()));
     }
 
-    private static Set<String> pinnedByPolicy(JsonView policy) {
-        return policy.text("Policy").equals("pinned")
-                ? policy.list("Volumes").stream()
-                        .map(volume -> volume.text("Name"))
-                        .collect(Collectors.toSet())
+    private static Set<String> pinnedByPolicy(VolumePolicyStatus policy) {
+        return policy.policy() == VolumePolicyStatus.Policy.PINNED
+                ? policy.volumes().stream().map(volume -> volume.name()).collect(Collectors.toSet())
                 : Set.of();
     }
 

@@ -1,9 +1,13 @@
 package io.skep.compose.deploy;
 
-import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.volume.ClusterVolumeList;
+import io.skep.apitypes.volume.RemovedData;
+import io.skep.apitypes.volume.StackDataRoutes;
+import io.skep.apitypes.volume.UsedData;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
-import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -38,7 +42,7 @@ public final class StackVolumes {
     private final Map<String, String> declaredBy = new HashMap<>();
     private final Set<String> external = new HashSet<>();
 
-    private final Map<String, JsonView> deleted = new TreeMap<>();
+    private final Map<String, VolumeDetails> deleted = new TreeMap<>();
     private final Map<String, String> kept = new TreeMap<>();
 
     /** The volumes that only the cluster's memory has. A new deployment would wait for them. */
@@ -62,8 +66,8 @@ public final class StackVolumes {
         return found;
     }
 
-    /** Returns the volumes to delete, as {@code /skep/volumes} describes them. */
-    public Collection<JsonView> deleted() {
+    /** Returns the volumes to delete. */
+    public Collection<VolumeDetails> deleted() {
         return deleted.values();
     }
 
@@ -116,41 +120,32 @@ public final class StackVolumes {
     }
 
     private void readMemory() throws IOException {
-        List<JsonView> mounts;
-        try {
-            mounts = api.get("/skep/data").list("Mounts");
-        } catch (ApiStatusException e) {
-            // An earlier release remembers no data.
-            if (e.code() != ErrorCode.UNKNOWN_ROUTE) {
-                throw e;
-            }
-            return;
-        }
-        for (JsonView mount : mounts) {
-            String source = mount.text("Source");
-            String stack = mount.text("Stack");
+        // An earlier release remembers no data.
+        for (UsedData.Mount mount : api.findOrEmpty(StackDataRoutes.LIST.at()).mounts()) {
+            String source = mount.source();
+            String stack = mount.stack();
             if (!stacks.contains(stack)) {
-                if (mount.text("Status").equals("current")) {
+                if (mount.status() == UsedData.Status.CURRENT) {
                     otherUsers.putIfAbsent(source, "stack " + stack + " has its data there");
                 }
-            } else if (mount.text("Type").equals("bind")) {
+            } else if (mount.type() == UsedData.Type.BIND) {
                 kept.put(source, "Skep deletes no host path");
             } else {
-                addUser(source, mount.text("Service"), stack);
+                addUser(source, mount.service(), stack);
                 forgotten.add(source);
             }
         }
     }
 
     private void readVolumes(Map<String, String> stackOfService) throws IOException {
-        JsonView listing = api.get("/skep/volumes?size=true");
-        warnings = listing.strings("Warnings");
+        ClusterVolumeList listing =
+                api.call(VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(false, true)));
+        warnings = listing.warnings();
         // A volume is listed before those that keep its replaced data.
-        for (JsonView volume : listing.list("Volumes")) {
-            String name = volume.text("Name");
+        for (VolumeDetails volume : listing.volumes()) {
+            String name = volume.name();
             forgotten.remove(name);
-            volume.strings("Services")
-                    .forEach(service -> addUser(name, service, stackOfService.getOrDefault(service, "")));
+            volume.services().forEach(service -> addUser(name, service, stackOfService.getOrDefault(service, "")));
             String owner = owner(name, volume);
             if (!stacks.contains(owner) && !users.containsKey(name)) {
                 continue;
@@ -161,7 +156,7 @@ public final class StackVolumes {
                 declaredBy.put(name, owner);
                 stacksWithData.add(owner);
             } else {
-                kept.put(volume.has("HostPath") ? volume.text("HostPath") : name, reason);
+                kept.put(volume.hostPath().isEmpty() ? name : volume.hostPath(), reason);
                 stacksWithData.addAll(users.getOrDefault(name, Map.of()).values());
             }
         }
@@ -172,8 +167,10 @@ public final class StackVolumes {
     }
 
     /** Returns the stack that a volume belongs to; empty for none. */
-    private String owner(String name, JsonView volume) {
-        String labelled = volume.has("Stack") ? volume.text("Stack") : volume.text("Labels", StackModel.NAMESPACE);
+    private String owner(String name, VolumeDetails volume) {
+        String labelled = volume.stack() != null
+                ? volume.stack()
+                : volume.labels() == null ? "" : volume.labels().getOrDefault(StackModel.NAMESPACE, "");
         if (!labelled.isEmpty()) {
             return labelled;
         }
@@ -191,8 +188,8 @@ public final class StackVolumes {
                 .orElse(declaredBy.getOrDefault(name, ""));
     }
 
-    private String reasonToKeep(String name, JsonView volume, String owner) {
-        if (volume.has("HostPath")) {
+    private String reasonToKeep(String name, VolumeDetails volume, String owner) {
+        if (!volume.hostPath().isEmpty()) {
             return "Skep deletes no host path";
         }
         if (otherUsers.containsKey(name)) {
@@ -201,7 +198,7 @@ public final class StackVolumes {
         if (!owner.isEmpty() && !stacks.contains(owner)) {
             return "it belongs to stack " + owner;
         }
-        if (owner.isEmpty() && !external.contains(name) && !volume.has("Stack") && !volume.has("Labels")) {
+        if (owner.isEmpty() && !external.contains(name) && volume.stack() == null && volume.labels() == null) {
             undecided.add(name);
             return "its node cannot be asked whether it is external";
         }
@@ -209,7 +206,7 @@ public final class StackVolumes {
         if (owner.isEmpty() || (external.contains(name) && !declaredBy.containsKey(name))) {
             return "it is external";
         }
-        return volume.text("Kind").equals("shared") ? "Skep deletes no data of a shared volume" : "";
+        return volume.kind() == VolumeDetails.Kind.SHARED ? "Skep deletes no data of a shared volume" : "";
     }
 
     /**
@@ -227,12 +224,12 @@ public final class StackVolumes {
                 continue;
             }
             progress.accept("Deleting volume " + name);
-            if (!delete(name, deleted.getOrDefault(name, JsonView.EMPTY), errors)) {
+            if (!delete(name, errors)) {
                 waiting.add(SET_ASIDE.matcher(name).replaceFirst(""));
             }
         }
         for (String name : forgotten) {
-            delete(name, JsonView.EMPTY, errors);
+            delete(name, errors);
         }
         undecided.forEach(name -> errors.add("volume " + name + " is left, because " + kept.get(name)));
         if (!errors.isEmpty()) {
@@ -241,23 +238,26 @@ public final class StackVolumes {
         }
     }
 
-    private boolean delete(String name, JsonView volume, List<String> errors) throws IOException {
-        String path = "/skep/volumes/" + ApiRequest.encode(name);
+    private boolean delete(String name, List<String> errors) throws IOException {
+        VolumeDetails volume = deleted.get(name);
         int earlier = errors.size();
-        for (JsonView copy : volume.list("Copies")) {
-            if (copy.text("Status").equals("unpinned")) {
-                request(path + "?node=" + ApiRequest.encode(copy.text("NodeID")), errors);
+        for (VolumeDetails.Copy copy : volume == null ? List.<VolumeDetails.Copy>of() : volume.copies()) {
+            if (copy.status() == VolumeDetails.CopyStatus.UNPINNED) {
+                request(name, copy.nodeId(), errors);
             }
         }
         if (errors.size() == earlier) {
-            request(path, errors);
+            request(name, "", errors);
         }
         return errors.size() == earlier;
     }
 
-    private void request(String path, List<String> errors) throws IOException {
+    private void request(String name, String nodeId, List<String> errors) throws IOException {
         try {
-            api.deleteIfExists(path);
+            api.deleteIfExists(VolumeRoutes.REMOVE
+                    .at(name)
+                    .withQuery(new RemovedData.VolumeQuery(nodeId, false))
+                    .uri());
         } catch (ApiStatusException e) {
             errors.add(String.valueOf(e.getMessage()));
         }

@@ -1,19 +1,30 @@
 package io.skep.compose.legacy;
 
+import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.compose.deploy.LeaderDeployment;
 import io.skep.compose.deploy.LegacyEngine;
 import io.skep.compose.deploy.PlannedObjects;
 import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackDeployer.Submission;
 import io.skep.compose.deploy.StackDeployer.Waiting;
 import io.skep.compose.deploy.StackPlan;
 import io.skep.http.ApiStatusException;
+import io.skep.http.ManagerFeatures;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The {@link LegacyEngine}, on Docker's endpoints and the safe updates of 0.3. */
 public final class ClientSideEngine implements LegacyEngine {
@@ -32,6 +43,7 @@ public final class ClientSideEngine implements LegacyEngine {
         if (safe) {
             api.requireSafeUpdates(plan.name());
         }
+        requireKnownLabels(plan);
         PlannedObjects objects = PlannedObjects.prepare(api, plan, progress);
         DirectDeployer direct = new DirectDeployer(api, plan, objects, progress);
         direct.saveRecord();
@@ -45,6 +57,30 @@ public final class ClientSideEngine implements LegacyEngine {
         if (!waiting.detach()) {
             objects.updateOtherStacks();
         }
+    }
+
+    /** These managers would store a label of a later release without acting on it. Deployed labels may stay. */
+    private void requireKnownLabels(StackPlan plan) throws IOException {
+        Map<String, Set<String>> deployed = new HashMap<>();
+        for (JsonView service : api.list("services", plan.name())) {
+            deployed.put(service.text("Spec", "Name"), newerLabels(service.at("Spec")));
+        }
+        for (StackPlan.ServiceStep step : plan.changedServices()) {
+            Set<String> added = new HashSet<>(newerLabels(new JsonView(step.spec())));
+            added.removeAll(deployed.getOrDefault(step.name(), Set.of()));
+            ManagerFeatures.requireLabels(api, added);
+        }
+    }
+
+    private static Set<String> newerLabels(JsonView spec) {
+        Map<String, String> labels = spec.texts("Labels");
+        spec.list(SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")
+                .forEach(mount -> labels.putAll(mount.texts("VolumeOptions", "Labels")));
+        return Stream.of(SkepLabel.values())
+                .filter(label -> label.origin() == SkepLabel.Origin.USER && label.level() >= StackDeployer.LEADER_LEVEL)
+                .map(SkepLabel::key)
+                .filter(labels::containsKey)
+                .collect(Collectors.toSet());
     }
 
     @Override

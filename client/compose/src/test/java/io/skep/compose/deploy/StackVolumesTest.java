@@ -62,9 +62,7 @@ class StackVolumesTest {
                         entry("shop_data", "service blog_web uses it"),
                         entry("shop_files", "stack news has its data there"),
                         entry("wiki_data", "it belongs to stack wiki"));
-        assertThat(find("shop", "blog").deleted())
-                .map(volume -> volume.text("Name"))
-                .containsExactly("shop_data");
+        assertThat(find("shop", "blog").deleted()).map(volume -> volume.name()).containsExactly("shop_data");
     }
 
     @Test

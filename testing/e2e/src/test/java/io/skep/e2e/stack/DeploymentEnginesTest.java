@@ -92,6 +92,11 @@ class DeploymentEnginesTest {
         manager.skep("stack", "rollback", "shop").expect();
         assertThat(arguments("shop_web")).isEqualTo("[sleep 1000]");
         assertThat(manager.skep("stack", "history", "shop").expectFailure()).contains("keeps no history");
+        String newerLabel =
+                WEB.formatted("sleep 3000").replace("web}, update", "web, io.skep.tls.trust: 'true'}, update");
+        assertThat(deploy(manager.socket(), "shop", newerLabel).expectFailure())
+                .contains("io.skep.tls.trust needs feature level 6");
+        assertThat(arguments("shop_web")).isEqualTo("[sleep 1000]");
         manager.skep("stack", "rm", "shop", "--volumes", "--yes").expect();
     }
 
@@ -102,7 +107,8 @@ class DeploymentEnginesTest {
     }
 
     private String updateAsOperatorOfWeb() throws IOException {
-        manager.skep("access", "socket", "team", "--role", "operator", "--label", "team=web")
+        manager.skep("access", "socket", "team", "--stack", "other").expect();
+        manager.skep("access", "grant", "socket:team", "operator", "--label", "team=web")
                 .expect();
         String output =
                 deploy(teamSocket(), "shop", WEB.formatted("sleep 2000")).expect();

@@ -51,6 +51,7 @@
     <module>client/dashboard</module>
     <module>client/provision</module>
     <module>client/cli</module>
+    <module>testing/property</module>
     <module>testing/simulation</module>
     <module>testing/load</module>
     <module>testing/architecture</module>
@@ -397,6 +398,11 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>${assertj.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.skep</groupId>
+        <artifactId>property</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>net.jqwik</groupId>

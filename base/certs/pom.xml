@@ -35,5 +35,10 @@
       <artifactId>netty-handler</artifactId>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -17,5 +17,10 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -11,4 +11,12 @@
   </parent>
   <artifactId>linux</artifactId>
   <description>Linux system calls that the JDK lacks.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
 </project>

@@ -21,5 +21,10 @@
       <groupId>io.skep</groupId>
       <artifactId>store</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -38,6 +38,11 @@
       <artifactId>jmh-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -29,5 +29,10 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -25,5 +25,10 @@
       <groupId>io.skep</groupId>
       <artifactId>raft</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

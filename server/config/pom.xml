@@ -29,5 +29,10 @@
       <groupId>io.skep</groupId>
       <artifactId>engine-log</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -3,21 +3,19 @@ package io.skep.common;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 class JsonTreeTest {
@@ -28,7 +26,7 @@ class JsonTreeTest {
         return JsonTree.read(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    @Example
+    @Test
     void parsesValues() throws IOException {
         assertThat(read(" {\"a\":[1e2,-0.5,true,false,null,{},[]],\"b\":\"\",\"b\":\"last\"}\r\n\t"))
                 .isEqualTo(Map.of(
@@ -39,14 +37,14 @@ class JsonTreeTest {
                         "last"));
     }
 
-    @Example
+    @Test
     void parsesLongStrings() throws IOException {
         String plain = "a".repeat(3_000_000);
         assertThat(read("\"" + plain + "\"")).isEqualTo(plain);
         assertThat(read("\"\\n" + plain + "\\n\"")).isEqualTo("\n" + plain + "\n");
     }
 
-    @Example
+    @Test
     void replacesInvalidUnicode() throws IOException {
         assertThat(read("\"\\ud83d\\udc1d\\b\\/\"")).isEqualTo("\ud83d\udc1d\b/");
         assertThat(read("\"\\ud83d\"")).isEqualTo("\ufffd");
@@ -55,7 +53,7 @@ class JsonTreeTest {
         assertThat(JsonTree.read(new byte[] {'"', (byte) 0xfc, '"'})).isEqualTo("\ufffd");
     }
 
-    @Example
+    @Test
     void reportsSyntaxErrors() {
         Map.ofEntries(
                         Map.entry("", "invalid JSON at byte 0: expected a value"),
@@ -80,13 +78,13 @@ class JsonTreeTest {
         assertThatThrownBy(() -> read("1".repeat(1_000_000))).hasMessageContaining("longer than 1000 characters");
     }
 
-    @Property(tries = 2000, seed = "1")
-    void parsesOrRejectsCorruptedJson(@ForAll("damaged") String text) {
+    @Property(tries = 2000)
+    void parsesOrRejectsCorruptedJson(@From("damaged") String text) {
         readsOrRefuses(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    @Property(tries = 1000, seed = "1")
-    void parsesOrRejectsArbitraryBytes(@ForAll byte[] bytes) {
+    @Property(tries = 1000)
+    void parsesOrRejectsArbitraryBytes(byte[] bytes) {
         readsOrRefuses(bytes);
     }
 
@@ -99,13 +97,7 @@ class JsonTreeTest {
     }
 
     /** Replaces a random part of the sample. */
-    @Provide
-    Arbitrary<String> damaged() {
-        Arbitrary<Integer> places = Arbitraries.integers().between(0, SAMPLE.length());
-        Arbitrary<String> pieces = Arbitraries.strings()
-                .withChars("{}[]\",:\\u0123d89.eE+-truefalsn \n\u0000")
-                .ofMaxLength(4);
-        return Combinators.combine(places, places, pieces)
-                .as((a, b, piece) -> SAMPLE.substring(0, Math.min(a, b)) + piece + SAMPLE.substring(Math.max(a, b)));
+    Generator<String> damaged() {
+        return Generators.edits(SAMPLE, "{}[]\",:\\u0123d89.eE+-truefalsn \n\u0000");
     }
 }

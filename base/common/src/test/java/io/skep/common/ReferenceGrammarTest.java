@@ -3,13 +3,12 @@ package io.skep.common;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.time.Duration;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -79,8 +78,8 @@ class ReferenceGrammarTest {
         });
     }
 
-    @Property(seed = "1")
-    void neverThrows(@ForAll("names") String text) {
+    @Property
+    void neverThrows(@From("names") String text) {
         boolean valid = ReferenceGrammar.isValid(text);
         if (text.indexOf('@') < 0) {
             assertThat(ReferenceGrammar.isValid(text + "@" + DIGEST)).isEqualTo(valid);
@@ -90,11 +89,8 @@ class ReferenceGrammarTest {
         }
     }
 
-    @Provide
-    Arbitrary<String> names() {
-        return Arbitraries.of("a", "B", "1", ".", "-", "_", "/", ":", "@", "[::1]", DIGEST, "localhost", " ", "\u00e9")
-                .list()
-                .ofMaxSize(9)
-                .map(pieces -> String.join("", pieces));
+    Generator<String> names() {
+        return Generators.of("a", "B", "1", ".", "-", "_", "/", ":", "@", "[::1]", DIGEST, "localhost", " ", "\u00e9")
+                .joined(0, 9);
     }
 }

@@ -4,16 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.property.Between;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.LongRange;
-import net.jqwik.api.constraints.Size;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -91,9 +89,9 @@ class SubnetTest {
         assertThatIllegalArgumentException().isThrownBy(() -> Subnet.parseNetwork(text));
     }
 
-    @Property(seed = "1")
+    @Property
     void mapsAddressesToOffsets(
-            @ForAll @Size(16) byte[] address, @ForAll @IntRange(min = 1, max = 128) int prefix, @ForAll boolean ipv4)
+            @Length(min = 16, max = 16) byte[] address, @Between(min = 1, max = 128) int prefix, boolean ipv4)
             throws UnknownHostException {
         byte[] own = ipv4 ? Arrays.copyOf(address, 4) : address;
         int length = ipv4 ? (prefix + 3) / 4 : prefix;
@@ -108,11 +106,9 @@ class SubnetTest {
         }
     }
 
-    @Property(seed = "1")
+    @Property
     void containsExactlyTheAddressesWithItsPrefix(
-            @ForAll @Size(16) byte[] address,
-            @ForAll @IntRange(min = 0, max = 128) int length,
-            @ForAll @IntRange(min = 0, max = 127) int flipped)
+            @Length(min = 16, max = 16) byte[] address, @Between(max = 128) int length, @Between(max = 127) int flipped)
             throws UnknownHostException {
         byte[] other = address.clone();
         other[flipped / 8] ^= (byte) (0x80 >> (flipped % 8));
@@ -128,12 +124,12 @@ class SubnetTest {
         assertThat(subnet.offset(Subnet.parseHost("fc00::"))).isEqualTo(-1);
     }
 
-    @Property(seed = "1")
+    @Property
     void overlapsOnlyWhenAnAddressIsShared(
-            @ForAll @LongRange(min = 0, max = 255) long first,
-            @ForAll @IntRange(min = 24, max = 32) int firstPrefix,
-            @ForAll @LongRange(min = 0, max = 255) long second,
-            @ForAll @IntRange(min = 24, max = 32) int secondPrefix) {
+            @Between(max = 255) long first,
+            @Between(min = 24, max = 32) int firstPrefix,
+            @Between(max = 255) long second,
+            @Between(min = 24, max = 32) int secondPrefix) {
         Subnet one = Subnet.parseNetwork("10.0.0." + first + "/" + firstPrefix);
         Subnet other = Subnet.parseNetwork("10.0.0." + second + "/" + secondPrefix);
         boolean shared = false;

@@ -3,14 +3,13 @@ package io.skep.common;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.util.Map;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 final class TemplatePropertiesTest {
@@ -18,9 +17,8 @@ final class TemplatePropertiesTest {
             Map.of("Node", Map.of("ID", "n1", "Empty", ""), "Labels", Map.of("a", "b", "c", "d"));
 
     /** Whole actions as well as pieces of them, so that many texts are almost right. */
-    @Provide
-    Arbitrary<String> templates() {
-        Arbitrary<String> words = Arbitraries.of(
+    Generator<String> templates() {
+        Generator<String> words = Generators.of(
                 "if ",
                 "else ",
                 "end",
@@ -74,8 +72,8 @@ final class TemplatePropertiesTest {
                 "*/",
                 " ",
                 "\n");
-        Arbitrary<String> actions = words.list().ofMaxSize(6).map(pieces -> "{{" + String.join("", pieces) + "}}");
-        Arbitrary<String> whole = Arbitraries.of(
+        Generator<String> actions = words.lists(0, 6).map(pieces -> "{{" + String.join("", pieces) + "}}");
+        Generator<String> whole = Generators.of(
                 "{{end}}",
                 "{{else}}",
                 "{{if .Node}}",
@@ -89,11 +87,11 @@ final class TemplatePropertiesTest {
                 "}}",
                 "text ",
                 "{{- .Node.ID -}}");
-        return Arbitraries.oneOf(actions, whole).list().ofMaxSize(8).map(parts -> String.join("", parts));
+        return Generators.oneOf(actions, whole).joined(0, 8);
     }
 
-    @Property(seed = "1")
-    void expandsOrRejectsAnyText(@ForAll("templates") String text) {
+    @Property
+    void expandsOrRejectsAnyText(@From("templates") String text) {
         try {
             assertThat(Template.expand(text, DATA, Map.of())).isNotNull();
         } catch (EngineException e) {
@@ -101,7 +99,7 @@ final class TemplatePropertiesTest {
         }
     }
 
-    @Example
+    @Test
     void characterConstantHasOneCharacter() {
         assertThat(Template.expand("{{'a'}}", DATA, Map.of())).isEqualTo("97");
         for (String text : new String[] {"{{''}}", "{{'ab'}}"}) {
@@ -111,7 +109,7 @@ final class TemplatePropertiesTest {
         }
     }
 
-    @Example
+    @Test
     void trimsLongWhitespaceQuickly() {
         String blank = " ".repeat(500_000);
         assertThat(Template.expand(blank + "x" + blank + "{{- \"y\" -}}" + blank, DATA, Map.of()))

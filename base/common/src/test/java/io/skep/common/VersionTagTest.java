@@ -2,18 +2,16 @@ package io.skep.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.property.Between;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.time.LocalDate;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -114,18 +112,13 @@ class VersionTagTest {
         assertThat(VersionTag.parse("1.2-" + "a-".repeat(100_000))).isEmpty();
     }
 
-    @Provide
-    Arbitrary<List<Integer>> releases() {
-        return Arbitraries.oneOf(
-                        Arbitraries.integers().between(0, 11),
-                        Arbitraries.integers().between(0, 99_999))
-                .list()
-                .ofSize(3);
+    Generator<List<Integer>> releases() {
+        return Generators.oneOf(Generators.integers(0, 11), Generators.integers(0, 99_999))
+                .lists(3, 3);
     }
 
-    @Provide
-    Arbitrary<String> schemes() {
-        return Arbitraries.of(
+    Generator<String> schemes() {
+        return Generators.of(
                 "1.%d.%d.%d",
                 "v1.%d.%d-ls%d",
                 "1.%d-r%d-ls%d",
@@ -135,66 +128,59 @@ class VersionTagTest {
                 "2026.%02d.%d-debian-12-r%d");
     }
 
-    @Property(seed = "1")
+    @Property
     void theOrderIsThatOfTheNumbers(
-            @ForAll("schemes") String scheme,
-            @ForAll("releases") List<Integer> one,
-            @ForAll("releases") List<Integer> other) {
+            @From("schemes") String scheme,
+            @From("releases") List<Integer> one,
+            @From("releases") List<Integer> other) {
         VersionTag earlier = version(scheme.formatted(one.toArray()));
         VersionTag later = version(scheme.formatted(other.toArray()));
         assertThat(later.follows(earlier))
                 .isEqualTo(Arrays.compare(other.toArray(Integer[]::new), one.toArray(Integer[]::new)) > 0);
     }
 
-    @Provide
-    Arbitrary<String> dateSchemes() {
-        return Arbitraries.of("uuuu-MM-dd", "uuuuMMdd", "uuuu.M.d", "uuuu.MM.dd", "'v'uuuu_MM_dd", "'1.2-'uuuuMMdd");
+    Generator<String> dateSchemes() {
+        return Generators.of("uuuu-MM-dd", "uuuuMMdd", "uuuu.M.d", "uuuu.MM.dd", "'v'uuuu_MM_dd", "'1.2-'uuuuMMdd");
     }
 
-    @Property(seed = "1")
+    @Property
     void theOrderOfDatesIsThatOfTheCalendar(
-            @ForAll("dateSchemes") String scheme,
-            @ForAll @IntRange(max = 3000) int one,
-            @ForAll @IntRange(max = 3000) int other) {
+            @From("dateSchemes") String scheme, @Between(max = 3000) int one, @Between(max = 3000) int other) {
         DateTimeFormatter format = DateTimeFormatter.ofPattern(scheme, Locale.ROOT);
         LocalDate start = LocalDate.of(2024, 1, 1);
         assertThat(version(format.format(start.plusDays(other))).follows(version(format.format(start.plusDays(one)))))
                 .isEqualTo(other > one);
     }
 
-    @Provide
-    Arbitrary<String> suffixes() {
-        return Arbitraries.of(
+    Generator<String> suffixes() {
+        return Generators.of(
                         "-", "_", ".", "0", "12", "20260810", "9".repeat(19), "a", "b", "r", "ls", "rc", "a0bfb83", "T")
-                .list()
-                .ofMaxSize(6)
-                .map(parts -> String.join("", parts));
+                .joined(0, 6);
     }
 
     /** Services that were updated under this rule must keep their images when their files are deployed again. */
-    @Property(seed = "1", tries = 5000)
-    void aHigherVersionWithTheSameSuffixAlwaysFollows(@ForAll("suffixes") String suffix) {
+    @Property(tries = 5000)
+    void aHigherVersionWithTheSameSuffixAlwaysFollows(@From("suffixes") String suffix) {
         assertThat(version("1.3.0-" + suffix).follows(version("1.2.9-" + suffix)))
                 .isTrue();
     }
 
-    @Provide
-    Arbitrary<List<VersionTag>> mixedTags() {
-        return Combinators.combine(
-                        Arbitraries.of("1.2.3", "1.2.4", "1.3.0", "2.0.0", "2026.1.0", "2027.1.0", "1.2", "2026-08"),
-                        Arbitraries.of("", "-rc1", "-beta.2", "b1"),
-                        Arbitraries.oneOf(Arbitraries.of("", "-ls1", "-ls2", "-a0bfb83", "-1234567"), suffixes()))
-                .as((numbers, stage, suffix) -> numbers + stage + suffix)
-                .list()
-                .ofSize(40)
+    Generator<List<VersionTag>> mixedTags() {
+        Generator<String> numbers =
+                Generators.of("1.2.3", "1.2.4", "1.3.0", "2.0.0", "2026.1.0", "2027.1.0", "1.2", "2026-08");
+        Generator<String> stages = Generators.of("", "-rc1", "-beta.2", "b1");
+        Generator<String> suffixes =
+                Generators.oneOf(Generators.of("", "-ls1", "-ls2", "-a0bfb83", "-1234567"), suffixes());
+        Generator<String> texts = random -> numbers.next(random) + stages.next(random) + suffixes.next(random);
+        return texts.lists(40, 40)
                 .map(tags -> tags.stream()
                         .flatMap(tag -> VersionTag.parse(tag).stream())
                         .toList());
     }
 
     /** Otherwise updates could go in a circle, or a deployment could undo two of them. */
-    @Property(seed = "1", tries = 200)
-    void followingIsAStrictPartialOrder(@ForAll("mixedTags") List<VersionTag> tags) {
+    @Property(tries = 200)
+    void followingIsAStrictPartialOrder(@From("mixedTags") List<VersionTag> tags) {
         for (VersionTag first : tags) {
             for (VersionTag second : tags) {
                 if (second.follows(first)) {

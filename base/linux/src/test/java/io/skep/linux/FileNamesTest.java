@@ -2,26 +2,25 @@ package io.skep.linux;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.property.Property;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("parser")
 final class FileNamesTest {
-    @Property(seed = "1")
-    void bytesRoundTrip(@ForAll byte[] name) {
+    @Property
+    void bytesRoundTrip(byte[] name) {
         assertThat(FileNames.encode(FileNames.decode(name))).isEqualTo(name);
     }
 
-    @Property(seed = "1")
-    void stringsRoundTrip(@ForAll String text) {
+    @Property
+    void stringsRoundTrip(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         assertThat(FileNames.decode(utf8)).isEqualTo(new String(utf8, StandardCharsets.UTF_8));
     }

@@ -3,31 +3,25 @@ package io.skep.yaml;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
 
 @Tag("parser")
 final class YamlWriterTest {
-    @Provide
-    Arbitrary<String> texts() {
-        Arbitrary<String> pieces = Arbitraries.of(
+    Generator<String> texts() {
+        Generator<String> pieces = Generators.of(
                 "a", "1", ".", "/", ":", " ", "#", "-", "null", "true", "~", "<<", "\"", "\\", "\n", "\t", "*", "!");
-        return Arbitraries.oneOf(pieces, Arbitraries.strings().ofMaxLength(2))
-                .list()
-                .ofMaxSize(4)
-                .map(parts -> String.join("", parts));
+        return Generators.oneOf(pieces, Generators.characters().joined(0, 2)).joined(0, 4);
     }
 
-    @Property(tries = 300, seed = "1")
-    void theReaderReturnsWhatWasWritten(@ForAll("texts") String key, @ForAll("texts") String text)
-            throws YamlException {
+    @Property(tries = 300)
+    void theReaderReturnsWhatWasWritten(@From("texts") String key, @From("texts") String text) throws YamlException {
         Map<String, Object> document = Map.of(
                 key,
                 List.of(

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import io.skep.raft.RaftStorageException.Reason;
 import io.skep.wire.RaftEntry;
 import io.skep.wire.RaftEntryType;
@@ -19,13 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -274,8 +272,8 @@ final class StorageTest {
     }
 
     /** After any corruption, reading yields all written entries, a prefix of them, or none. */
-    @Property(tries = 100, seed = "1")
-    void corruptFilesAreReadCorrectlyOrRejected(@ForAll("damages") List<Corruption> damages) throws Exception {
+    @Property(tries = 100)
+    void corruptFilesAreReadCorrectlyOrRejected(@From("damages") List<Corruption> damages) throws Exception {
         TestKeys own = new TestKeys();
         MemoryDisk disk = new MemoryDisk(new Random(1));
         WriteAheadLog log = WriteAheadLog.create(disk, own, SEGMENT_BYTES, HARD_STATE);
@@ -316,20 +314,13 @@ final class StorageTest {
         }
     }
 
-    @Provide
-    Arbitrary<List<Corruption>> damages() {
-        return Combinators.combine(
-                        Arbitraries.integers().between(0, 9),
-                        Arbitraries.integers().between(0, 4000),
-                        Arbitraries.bytes()
-                                .array(byte[].class)
-                                .ofMinSize(1)
-                                .ofMaxSize(8)
-                                .map(ByteString::copyFrom),
-                        Arbitraries.of(false, false, true))
-                .as(Corruption::new)
-                .list()
-                .ofMaxSize(3);
+    Generator<List<Corruption>> damages() {
+        Generator<Corruption> corruptions = random -> new Corruption(
+                random.nextInt(10),
+                Generators.integers(0, 4000).next(random),
+                ByteString.copyFrom(Generators.byteArrays(1, 8).next(random)),
+                random.nextInt(3) == 0);
+        return corruptions.lists(0, 3);
     }
 
     private static ByteString chunks(SnapshotFiles snapshots) throws IOException {

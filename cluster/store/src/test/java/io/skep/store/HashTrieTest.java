@@ -3,6 +3,8 @@ package io.skep.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.property.Between;
+import io.skep.property.Property;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -10,16 +12,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Random;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the map behaves like a {@link HashMap} and that updates leave earlier versions unchanged. */
 final class HashTrieTest {
     /** Compares each version with a reference map after many later versions have been derived from it. */
-    @Property(tries = 300, seed = "1")
-    void everyVersionMatchesHashMap(@ForAll long seed, @ForAll @IntRange(min = 1, max = 4000) int range) {
+    @Property(tries = 300)
+    void everyVersionMatchesHashMap(long seed, @Between(min = 1, max = 4000) int range) {
         Random random = new Random(seed);
         List<HashTrie<Integer>> versions = new ArrayList<>();
         List<Map<String, Integer>> models = new ArrayList<>();
@@ -55,8 +54,8 @@ final class HashTrieTest {
     }
 
     /** The order is independent of earlier insertions and removals, except among keys with equal hashes. */
-    @Property(tries = 100, seed = "1")
-    void iterationOrderDependsOnlyOnKeys(@ForAll long seed) {
+    @Property(tries = 100)
+    void iterationOrderDependsOnlyOnKeys(long seed) {
         Random random = new Random(seed);
         HashTrie<String> one = HashTrie.empty();
         HashTrie<String> other = HashTrie.empty();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
+import io.skep.property.Property;
 import io.skep.wire.Annotations;
 import io.skep.wire.CommandResult;
 import io.skep.wire.ContainerSpec;
@@ -45,16 +46,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 /** Checks that followers, and a restarted leader, reproduce the leader's state. */
 final class ReplayTest {
     private static final int NAMES = 6;
 
-    @Property(tries = 150, seed = "1")
-    void replayReproducesLeaderState(@ForAll long seed) {
+    @Property(tries = 150)
+    void replayReproducesLeaderState(long seed) {
         Random random = new Random(seed);
         Store follower = new Store();
         ClusterState leader = ClusterState.empty();
@@ -64,8 +63,8 @@ final class ReplayTest {
         }
     }
 
-    @Property(tries = 100, seed = "1")
-    void snapshotRestoresStateAndLogContinues(@ForAll long seed) throws IOException {
+    @Property(tries = 100)
+    void snapshotRestoresStateAndLogContinues(long seed) throws IOException {
         Random random = new Random(seed);
         Store follower = new Store();
         ClusterState leader = ClusterState.empty();
@@ -93,8 +92,8 @@ final class ReplayTest {
         assertSame(again.state(), restored.state());
     }
 
-    @Property(tries = 2000, seed = "1")
-    void taskEncodingRoundTrips(@ForAll long seed) {
+    @Property(tries = 2000)
+    void taskEncodingRoundTrips(long seed) {
         Random random = new Random(seed);
         ClusterState state = ClusterState.empty()
                 .with(Kind.SERVICE, "service-0", service(random, 0))
@@ -117,8 +116,8 @@ final class ReplayTest {
     }
 
     /** The stores match whether the leader's proposals are committed or lost. */
-    @Property(tries = 200, seed = "1")
-    void leaderAndFollowerStoresMatch(@ForAll long seed) {
+    @Property(tries = 200)
+    void leaderAndFollowerStoresMatch(long seed) {
         Random random = new Random(seed);
         Store own = new Store();
         Store follower = new Store();
@@ -167,8 +166,8 @@ final class ReplayTest {
         }
     }
 
-    @Property(tries = 100, seed = "1")
-    void rollbackLeavesNoTrace(@ForAll long seed) {
+    @Property(tries = 100)
+    void rollbackLeavesNoTrace(long seed) {
         Random random = new Random(seed);
         ClusterState base = step(random, ClusterState.empty(), 1, List.of());
         Transaction transaction = new Transaction(base, Instant.EPOCH);
@@ -186,8 +185,8 @@ final class ReplayTest {
         assertSame(replayed.commit(), transaction.commit());
     }
 
-    @Property(tries = 150, seed = "1")
-    void logsEachObjectOnce(@ForAll long seed) {
+    @Property(tries = 150)
+    void logsEachObjectOnce(long seed) {
         Random random = new Random(seed);
         ClusterState base = step(random, ClusterState.empty(), 1, List.of());
         Transaction transaction = new Transaction(base, Instant.EPOCH);

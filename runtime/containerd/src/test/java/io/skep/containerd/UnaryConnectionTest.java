@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -17,16 +21,9 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
-import net.jqwik.api.lifecycle.AfterTry;
-import net.jqwik.api.lifecycle.BeforeTry;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Response parsing, with each response written before its request is sent. */
 @Tag("parser")
@@ -34,18 +31,8 @@ class UnaryConnectionTest {
     private static final int ANSWER_BYTES_MAX = 1 << 16;
     private static final byte[] BODY = {0, 0, 0, 0, 2, 8, 1};
 
-    private Path directory = Path.of("");
-
-    @BeforeTry
-    void createDirectory() throws IOException {
-        directory = Files.createTempDirectory("skep-unary");
-    }
-
-    @AfterTry
-    void deleteDirectory() throws IOException {
-        Files.deleteIfExists(directory.resolve("socket"));
-        Files.delete(directory);
-    }
+    @TempDir
+    private Path directory;
 
     private UnaryConnection.Response answer(byte[] sent) throws IOException {
         UnixDomainSocketAddress address = UnixDomainSocketAddress.of(directory.resolve("socket"));
@@ -60,6 +47,8 @@ class UnaryConnectionTest {
                 other.shutdownOutput();
                 return connection.call("/a/b", Map.of(), new byte[] {1});
             }
+        } finally {
+            Files.deleteIfExists(address.getPath());
         }
     }
 
@@ -93,7 +82,7 @@ class UnaryConnectionTest {
         return out.toByteArray();
     }
 
-    @Example
+    @Test
     void readsResponse() throws IOException {
         UnaryConnection.Response answer = answer(joined(List.of(
                 frame(4, 0, 0, new byte[0]),
@@ -104,47 +93,38 @@ class UnaryConnectionTest {
         assertThat(answer.message().readAllBytes()).containsExactly(8, 1);
     }
 
-    @Example
+    @Test
     void rejectsTruncatedFrames() {
         for (int type : new int[] {3, 7, 8}) {
             assertRefused(frame(type, 0, 0, new byte[2]), "containerd sent a truncated frame");
         }
     }
 
-    @Example
+    @Test
     void rejectsInvalidStatus() {
         assertRefused(frame(1, 5, 1, headers("grpc-status", "x")), "a malformed gRPC status: x");
     }
 
-    @Example
+    @Test
     void rejectsMalformedStatusMessage() {
         assertRefused(
                 frame(1, 5, 1, headers("grpc-status", "5", "grpc-message", "100%zz")), "a malformed gRPC status: 5");
     }
 
-    @Example
+    @Test
     void rejectsUnboundedHeaders() {
         byte[] part = frame(9, 0, 1, new byte[1 << 14]);
         assertRefused(joined(List.of(part, part, part, part, part)), "header block of more than 65536 bytes");
     }
 
     private void assertRefused(byte[] sent, String reason) {
-        assertThatThrownBy(() -> {
-                    try {
-                        answer(sent);
-                    } finally {
-                        Files.deleteIfExists(directory.resolve("socket"));
-                    }
-                })
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining(reason);
+        assertThatThrownBy(() -> answer(sent)).isInstanceOf(IOException.class).hasMessageContaining(reason);
     }
 
     /** Frames that mostly make sense, in any order, with any flags. */
-    @Provide
-    Arbitrary<byte[]> answers() {
-        Arbitrary<byte[]> payloads = Arbitraries.oneOf(
-                Arbitraries.of(
+    Generator<byte[]> answers() {
+        Generator<byte[]> payloads = Generators.oneOf(
+                Generators.of(
                         BODY,
                         new byte[0],
                         headers(":status", "200"),
@@ -152,25 +132,19 @@ class UnaryConnectionTest {
                         headers("grpc-status", "7", "grpc-message", "a%20b%"),
                         HexFormat.of().parseHex("00047fffffff"),
                         HexFormat.of().parseHex("3fffffffff7f")),
-                Arbitraries.bytes().array(byte[].class).ofMaxSize(12));
-        Arbitrary<byte[]> frames = Combinators.combine(
-                        Arbitraries.of(0, 1, 1, 3, 4, 6, 7, 8, 9, 77),
-                        Arbitraries.of(0, 1, 4, 5, 5, 8, 32),
-                        Arbitraries.of(0, 1, 1, 1, 3),
-                        payloads)
-                .as(UnaryConnectionTest::frame);
-        return Arbitraries.oneOf(
-                        frames,
-                        frames,
-                        frames,
-                        Arbitraries.bytes().array(byte[].class).ofMaxSize(20))
-                .list()
-                .ofMaxSize(8)
+                Generators.byteArrays(0, 12));
+        Generator<byte[]> frames = random -> frame(
+                Generators.of(0, 1, 1, 3, 4, 6, 7, 8, 9, 77).next(random),
+                Generators.of(0, 1, 4, 5, 5, 8, 32).next(random),
+                Generators.of(0, 1, 1, 1, 3).next(random),
+                payloads.next(random));
+        return Generators.oneOf(frames, frames, frames, Generators.byteArrays(0, 20))
+                .lists(0, 8)
                 .map(UnaryConnectionTest::joined);
     }
 
-    @Property(tries = 500, seed = "1")
-    void parsesOrRejectsAnyResponse(@ForAll("answers") byte[] sent) {
+    @Property(tries = 500)
+    void parsesOrRejectsAnyResponse(@From("answers") byte[] sent) {
         try {
             assertThat(answer(sent).message().readAllBytes()).hasSizeLessThanOrEqualTo(ANSWER_BYTES_MAX);
         } catch (IOException e) {

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
-import net.jqwik.api.Example;
+import org.junit.jupiter.api.Test;
 
 class GossipKeyringTest {
     private static final String PLAIN = "0085a44e6f6465a26e31a55365714e6f07aa536f7572636541646472a40a000001"
@@ -17,7 +17,7 @@ class GossipKeyringTest {
     private static final String TEXT = "c4aba7e1602bd34d79ecf8a6a256a5513d1627e8438608dac4af4d63c30f11ad"
             + "d3737250f4d49879adcfb1ad78be61b1dad784599aa6eb871961e0a98d";
 
-    @Example
+    @Test
     void encryptsLikeDockerEngine() {
         byte[] datagram = engine().encryptDatagram(HexFormat.of().parseHex(PLAIN));
         assertThat(hex(datagram)).isEqualTo("01" + NONCE + TEXT + "bf3bf130cde9cd9be88e3e251a642b70");
@@ -31,7 +31,7 @@ class GossipKeyringTest {
                 .isEqualTo(ByteBuffer.wrap(HexFormat.of().parseHex(PLAIN)));
     }
 
-    @Example
+    @Test
     void interoperatesOneRotationApart() {
         GossipKeyring older = new GossipKeyring(List.of(key(3, 3), key(1, 1), key(2, 2)), new Random(1));
         GossipKeyring newer = new GossipKeyring(List.of(key(2, 2), key(3, 3), key(4, 4)), new Random(2));
@@ -50,7 +50,7 @@ class GossipKeyringTest {
                 .hasMessageContaining("no gossip key");
     }
 
-    @Example
+    @Test
     void rejectsUnencryptedMessages() {
         GossipKeyring keyring = new GossipKeyring(List.of(key(1, 1)), new Random(1));
         for (String hex : List.of("", "01", "00".repeat(40), "02".repeat(40), PLAIN)) {

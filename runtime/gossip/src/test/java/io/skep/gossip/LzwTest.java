@@ -3,20 +3,19 @@ package io.skep.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.property.Property;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.zip.CRC32;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 class LzwTest {
-    @Example
+    @Test
     void decompressesDockerEngineOutput() {
         assertThat(unpack("000302", 0)).isEmpty();
         assertThat(unpack("00c3081c483020", 10)).asString().isEqualTo("aaaaaaaaaa");
@@ -26,7 +25,7 @@ class LzwTest {
     }
 
     /** The input is long enough to fill and reset the code table many times. */
-    @Example
+    @Test
     void resetsFullCodeTable() {
         byte[] text = new byte[100_000];
         int x = 1;
@@ -42,7 +41,7 @@ class LzwTest {
         assertThat(Lzw.decompress(ByteBuffer.wrap(packed), text.length)).isEqualTo(text);
     }
 
-    @Example
+    @Test
     void rejectsDecompressionBomb() {
         byte[] packed = compress(new byte[1 << 20]);
         assertThat(packed).hasSizeLessThan(4000);
@@ -51,8 +50,8 @@ class LzwTest {
                 .hasMessageContaining("larger than 65536 bytes");
     }
 
-    @Property(tries = 3000, seed = "3")
-    void decompressesOrRejectsArbitraryBytes(@ForAll byte[] packed) {
+    @Property(tries = 3000)
+    void decompressesOrRejectsArbitraryBytes(byte[] packed) {
         try {
             assertThat(Lzw.decompress(ByteBuffer.wrap(packed), 1000)).hasSizeLessThanOrEqualTo(1000);
         } catch (MalformedMessageException e) {
@@ -60,8 +59,8 @@ class LzwTest {
         }
     }
 
-    @Property(tries = 500, seed = "4")
-    void roundTrips(@ForAll byte[] text) {
+    @Property(tries = 500)
+    void roundTrips(byte[] text) {
         assertThat(Lzw.decompress(ByteBuffer.wrap(compress(text)), text.length)).isEqualTo(text);
     }
 

@@ -16,6 +16,10 @@ import io.skep.gossip.MemberlistMessage.PushPull;
 import io.skep.gossip.MemberlistMessage.State;
 import io.skep.gossip.MemberlistMessage.Suspect;
 import io.skep.gossip.MemberlistMessage.User;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -23,14 +27,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests the codec against bytes written by Docker Engines. */
 @Tag("parser")
@@ -65,7 +63,7 @@ class MemberlistCodecTest {
             + "a44e616d65a26e31a4506f7274cd1f0aa5537461746500a356736ea6010502000000";
     private static final String PUSH_PULL = "0683a44a6f696ec3a54e6f64657302ac5573657253746174654c656e";
 
-    @Example
+    @Test
     void datagramsMatchDockerEngine() {
         DATAGRAMS.forEach((hex, message) -> {
             assertThat(HexFormat.of().formatHex(MemberlistCodec.encodeDatagram(message)))
@@ -74,7 +72,7 @@ class MemberlistCodecTest {
         });
     }
 
-    @Example
+    @Test
     void streamsMatchOldAndNewDockerEngines() {
         ByteString user = ByteString.copyFrom(new byte[200]);
         PushPull exchange = new PushPull(true, List.of(NODE, NODE), user);
@@ -91,7 +89,7 @@ class MemberlistCodecTest {
                 .isEqualTo(message);
     }
 
-    @Example
+    @Test
     void readsCompoundMessages() {
         List<MemberlistMessage> messages = List.copyOf(DATAGRAMS.values());
         byte[] compound = MemberlistCodec.compound(messages.stream()
@@ -103,7 +101,7 @@ class MemberlistCodecTest {
                 .isEqualTo(messages.subList(0, messages.size() - 1));
     }
 
-    @Example
+    @Test
     void checksumsAreChecked() {
         assertThat(MemberlistCodec.readDatagram(bytes("0cd0e8a797080806")))
                 .containsExactly(new User(ByteString.fromHex("0806")));
@@ -111,7 +109,7 @@ class MemberlistCodecTest {
                 .hasMessageContaining("checksum");
     }
 
-    @Example
+    @Test
     void readsCompressedMessages() {
         byte[] packed = LzwTest.compress(HexFormat.of().parseHex(PING));
         ByteArrayOutputStream message = new ByteArrayOutputStream();
@@ -121,18 +119,17 @@ class MemberlistCodecTest {
                 .containsExactly(new Ping(7, "n1", ADDRESS, "n0"));
     }
 
-    @Property(tries = 4000, seed = "1")
-    void decodesOrRejectsArbitraryBytes(@ForAll byte[] bytes) {
+    @Property(tries = 4000)
+    void decodesOrRejectsArbitraryBytes(byte[] bytes) {
         readsOrRefuses(bytes);
     }
 
-    @Property(tries = 4000, seed = "2")
-    void decodesOrRejectsCorruptMessages(@ForAll("damaged") byte[] bytes) {
+    @Property(tries = 4000)
+    void decodesOrRejectsCorruptMessages(@From("damaged") byte[] bytes) {
         readsOrRefuses(bytes);
     }
 
-    @Provide
-    Arbitrary<byte[]> damaged() {
+    Generator<byte[]> damaged() {
         List<byte[]> samples = Stream.concat(
                         DATAGRAMS.keySet().stream(),
                         Stream.of(
@@ -141,18 +138,15 @@ class MemberlistCodecTest {
                 .sorted()
                 .map(hex -> HexFormat.of().parseHex(hex))
                 .toList();
-        return Combinators.combine(
-                        Arbitraries.of(samples),
-                        Arbitraries.integers().between(0, 200),
-                        Arbitraries.bytes(),
-                        Arbitraries.integers().between(0, 200),
-                        Arbitraries.of((byte) 0xdf, (byte) 0xdb, (byte) 0xdd, (byte) 0xff, (byte) 0x9f, (byte) 0x8f))
-                .as((sample, place, value, otherPlace, otherValue) -> {
-                    byte[] damaged = sample.clone();
-                    damaged[place % damaged.length] = value;
-                    damaged[otherPlace % damaged.length] = otherValue;
-                    return damaged;
-                });
+        Generator<Integer> places = Generators.integers(0, 200);
+        Generator<Byte> markers =
+                Generators.of(0xdf, 0xdb, 0xdd, 0xff, 0x9f, 0x8f).map(Integer::byteValue);
+        return random -> {
+            byte[] damaged = Generators.of(samples).next(random).clone();
+            damaged[places.next(random) % damaged.length] = Generators.bytes().next(random);
+            damaged[places.next(random) % damaged.length] = markers.next(random);
+            return damaged;
+        };
     }
 
     private static void readsOrRefuses(byte[] bytes) {

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.EngineException;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.LayerStore;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -13,16 +17,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
-import net.jqwik.api.lifecycle.AfterContainer;
-import net.jqwik.api.lifecycle.BeforeContainer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /** Loads corrupt image archives into a real containerd. */
 @Tag("parser")
@@ -30,12 +28,12 @@ import org.jspecify.annotations.Nullable;
 final class ImageArchivesPropertiesTest {
     private static @Nullable ContainerdFixture fixture;
 
-    @BeforeContainer
+    @BeforeAll
     static void start() throws Exception {
         fixture = new ContainerdFixture();
     }
 
-    @AfterContainer
+    @AfterAll
     static void stop() throws IOException {
         if (fixture != null) {
             fixture.close();
@@ -43,8 +41,8 @@ final class ImageArchivesPropertiesTest {
     }
 
     /** An archive must either load or be rejected with an error message. */
-    @Property(tries = 60, seed = "1")
-    void loadsOrRejectsCorruptArchives(@ForAll("damaged") byte[] archive) throws InterruptedException {
+    @Property(tries = 60)
+    void loadsOrRejectsCorruptArchives(@From("damaged") byte[] archive) throws InterruptedException {
         ContainerdFixture containerd = Objects.requireNonNull(fixture);
         ImageStore store = new ImageStore(
                 containerd.containerd, new LayerStore(containerd.containerd, "overlayfs"), InstantSource.system());
@@ -59,24 +57,20 @@ final class ImageArchivesPropertiesTest {
     }
 
     /** A legacy or OCI archive with a byte range replaced. */
-    @Provide
-    Arbitrary<byte[]> damaged() {
+    Generator<byte[]> damaged() {
         TestImages.TestImage image = TestImages.image(TestImages.layer("one", 100));
         byte[] legacy = TestImages.legacyArchive(image, "docker.io/library/some:1");
         byte[] layout = TestImages.layout("docker.io/library/some:1", Map.of("amd64", image));
-        Arbitrary<byte[]> pieces = Arbitraries.bytes().array(byte[].class).ofMaxSize(4);
-        return Combinators.combine(
-                        Arbitraries.of(legacy, layout),
-                        Arbitraries.doubles().between(0, 1),
-                        Arbitraries.of(0, 1, 4, 512, 2048),
-                        pieces)
-                .as((whole, place, cut, piece) -> {
-                    int at = (int) (place * (whole.length - 1));
-                    ByteArrayOutputStream out = new ByteArrayOutputStream();
-                    out.writeBytes(Arrays.copyOf(whole, at));
-                    out.writeBytes(piece);
-                    out.writeBytes(Arrays.copyOfRange(whole, Math.min(whole.length, at + cut), whole.length));
-                    return out.toByteArray();
-                });
+        Generator<byte[]> pieces = Generators.byteArrays(0, 4);
+        return random -> {
+            byte[] whole = random.nextBoolean() ? legacy : layout;
+            int cut = Generators.of(0, 1, 4, 512, 2048).next(random);
+            int at = Generators.integers(0, whole.length - 1).next(random);
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            out.writeBytes(Arrays.copyOf(whole, at));
+            out.writeBytes(pieces.next(random));
+            out.writeBytes(Arrays.copyOfRange(whole, Math.min(whole.length, at + cut), whole.length));
+            return out.toByteArray();
+        };
     }
 }

@@ -4,16 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.config.ConfigJson.Position;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 class ConfigJsonParserTest {
@@ -21,7 +20,7 @@ class ConfigJsonParserTest {
             "{\"hosts\": [\"tcp://127.0.0.1:2375\"], \"labels\": [\"a=b\"], \"debug\": true, \"shutdown-timeout\": 3,"
                     + " \"default-address-pools\": [{\"base\": \"10.0.0.0/8\", \"size\": 24}]}";
 
-    @Example
+    @Test
     void recordsValuePositions() throws Exception {
         ConfigJson json = parse("{\n  \"a\": [1e2, \"\\u00e9\\n\"],\r\n\t\"b\": null}");
         assertThat(json)
@@ -40,7 +39,7 @@ class ConfigJsonParserTest {
                                         new Position(3, 2), "b", new ConfigJson.Null(new Position(3, 7))))));
     }
 
-    @Example
+    @Test
     void errorColumnsCountCharactersNotBytes() {
         assertThatThrownBy(() -> parse("{\n \"gr\u00fc\u00df\": \u201cx\u201d}"))
                 .isInstanceOfSatisfying(
@@ -49,14 +48,14 @@ class ConfigJsonParserTest {
                 .hasMessage("expected a value, found '\u201c'");
     }
 
-    @Example
+    @Test
     void nestingIsBounded() {
         assertThatThrownBy(() -> parse("[".repeat(100_000)))
                 .isInstanceOf(ConfigJsonParser.SyntaxException.class)
                 .hasMessage("nested more than 32 levels deep");
     }
 
-    @Example
+    @Test
     void rejectsInvalidAddress() {
         assertThatThrownBy(() -> ListenHost.parse("tcp://0.:2376", true, Path.of("/run/skep.sock")))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -64,25 +63,19 @@ class ConfigJsonParserTest {
         readsOrRefuses("{\"hosts\": [\"tcp://0.:2376\"]}".getBytes(StandardCharsets.UTF_8));
     }
 
-    @Property(tries = 2000, seed = "1")
-    void parsesAnyBytesOrReportsOneLineErrors(@ForAll byte[] bytes) {
+    @Property(tries = 2000)
+    void parsesAnyBytesOrReportsOneLineErrors(byte[] bytes) {
         readsOrRefuses(bytes);
     }
 
-    @Property(tries = 2000, seed = "1")
-    void parsesCorruptFileOrReportsOneLineErrors(@ForAll("damaged") String json) {
+    @Property(tries = 2000)
+    void parsesCorruptFileOrReportsOneLineErrors(@From("damaged") String json) {
         readsOrRefuses(json.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Generates the sample with a random range replaced by random text. */
-    @Provide
-    Arbitrary<String> damaged() {
-        Arbitrary<Integer> places = Arbitraries.integers().between(0, SAMPLE.length());
-        Arbitrary<String> pieces = Arbitraries.strings()
-                .withChars("{}[]\",:\\0123456789.eE+-truefalsn \n\u0000\u00e9")
-                .ofMaxLength(4);
-        return net.jqwik.api.Combinators.combine(places, places, pieces)
-                .as((a, b, piece) -> SAMPLE.substring(0, Math.min(a, b)) + piece + SAMPLE.substring(Math.max(a, b)));
+    Generator<String> damaged() {
+        return Generators.edits(SAMPLE, "{}[]\",:\\0123456789.eE+-truefalsn \n\u0000\u00e9");
     }
 
     private static void readsOrRefuses(byte[] bytes) {

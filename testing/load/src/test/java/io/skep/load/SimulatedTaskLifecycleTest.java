@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.wire.TaskState;
 import java.util.ArrayList;
 import java.util.List;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 class SimulatedTaskLifecycleTest {
@@ -62,8 +60,16 @@ class SimulatedTaskLifecycleTest {
                 .isEqualTo(SimulatedTaskLifecycle.Work.NONE);
     }
 
-    @Property(seed = "1")
-    void neverGoesBackAndAlwaysEnds(@ForAll TaskState from, @ForAll TaskState desired) {
+    @Test
+    void neverGoesBackAndAlwaysEnds() {
+        for (TaskState from : TaskState.values()) {
+            for (TaskState desired : TaskState.values()) {
+                checkNeverGoesBackAndAlwaysEnds(from, desired);
+            }
+        }
+    }
+
+    private static void checkNeverGoesBackAndAlwaysEnds(TaskState from, TaskState desired) {
         if (from == TaskState.UNRECOGNIZED || desired == TaskState.UNRECOGNIZED) {
             return;
         }

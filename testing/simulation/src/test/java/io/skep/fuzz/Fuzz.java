@@ -2,6 +2,7 @@ package io.skep.fuzz;
 
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectUniqueId;
 
+import io.skep.property.Property;
 import java.io.File;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -19,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.MethodSource;
-import org.junit.platform.launcher.EngineFilter;
 import org.junit.platform.launcher.Launcher;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
 import org.junit.platform.launcher.TagFilter;
@@ -42,7 +42,9 @@ public final class Fuzz {
     /** A property that runs this long means that a parser hangs on some input. */
     private static final Duration BUSY_MAX = Duration.ofMinutes(5);
 
-    private record Property(String id, String name) {}
+    private static final int TRIES_FACTOR = 10;
+
+    private record Target(String id, String name) {}
 
     private final PrintStream out = System.out;
     private final Launcher launcher = LauncherFactory.create();
@@ -75,7 +77,7 @@ public final class Fuzz {
     }
 
     private int run(double minutes, String seed, String only) throws InterruptedException {
-        List<Property> properties = properties().stream()
+        List<Target> properties = properties().stream()
                 .filter(property -> property.name().contains(only))
                 .toList();
         if (properties.isEmpty()) {
@@ -86,8 +88,8 @@ public final class Fuzz {
         Set<String> failed = new LinkedHashSet<>();
         int runs = 0;
         do {
-            for (Property property : properties) {
-                if (failed.contains(property.name()) || (runs > 0 && System.nanoTime() - end > 0)) {
+            for (Target property : properties) {
+                if (failed.contains(property.name()) || (minutes > 0 && runs > 0 && System.nanoTime() - end > 0)) {
                     continue;
                 }
                 runs++;
@@ -108,12 +110,11 @@ public final class Fuzz {
 
     private static LauncherDiscoveryRequestBuilder request() {
         return LauncherDiscoveryRequestBuilder.request()
-                .filters(EngineFilter.includeEngines("jqwik"), TagFilter.includeTags("parser"))
-                .configurationParameter("jqwik.reporting.onlyfailures", "true")
-                .configurationParameter("jqwik.database", "");
+                .filters(TagFilter.includeTags("parser & " + Property.TAG))
+                .configurationParameter(Property.FACTOR, String.valueOf(TRIES_FACTOR));
     }
 
-    private List<Property> properties() {
+    private List<Target> properties() {
         Set<Path> roots = new LinkedHashSet<>();
         for (String each : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             Path path = Path.of(each);
@@ -125,12 +126,12 @@ public final class Fuzz {
                 .selectors(DiscoverySelectors.selectClasspathRoots(roots))
                 .build();
         TestPlan plan = launcher.discover(request);
-        List<Property> found = new ArrayList<>();
+        List<Target> found = new ArrayList<>();
         for (TestIdentifier root : plan.getRoots()) {
             for (TestIdentifier each : plan.getDescendants(root)) {
                 if (each.isTest() && each.getSource().orElse(null) instanceof MethodSource method) {
                     String type = method.getClassName();
-                    found.add(new Property(
+                    found.add(new Target(
                             each.getUniqueId(),
                             type.substring(type.lastIndexOf('.') + 1) + "#" + method.getMethodName()));
                 }
@@ -139,12 +140,15 @@ public final class Fuzz {
         return found;
     }
 
-    private boolean holds(Property property, String seed) throws InterruptedException {
-        System.setProperty(FreshSeeds.SEED, seed);
+    private boolean holds(Target property, String seed) throws InterruptedException {
+        LauncherDiscoveryRequest request = request()
+                .selectors(selectUniqueId(property.id()))
+                .configurationParameter(Property.SEED, seed)
+                .build();
         List<Throwable> failures = new ArrayList<>();
         CountDownLatch over = new CountDownLatch(1);
         Thread runs = Thread.ofPlatform().daemon().start(() -> {
-            launcher.execute(request().selectors(selectUniqueId(property.id())).build(), new TestExecutionListener() {
+            launcher.execute(request, new TestExecutionListener() {
                 @Override
                 public void executionFinished(TestIdentifier test, TestExecutionResult result) {
                     result.getThrowable().ifPresent(failures::add);

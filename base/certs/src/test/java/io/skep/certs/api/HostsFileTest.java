@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.certs.CredentialException;
+import io.skep.property.Property;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,8 +153,8 @@ class HostsFileTest {
         assertThat(HostAddress.parse(written).text()).isEqualTo(text);
     }
 
-    @Property(seed = "1")
-    void parsesOrRejectsAnyText(@ForAll String text) {
+    @Property
+    void parsesOrRejectsAnyText(String text) {
         try {
             assertThat(HostsFile.parse(text, "hosts")).isNotEmpty();
         } catch (CredentialException e) {
@@ -163,8 +162,8 @@ class HostsFileTest {
         }
     }
 
-    @Property(seed = "1")
-    void acceptedAddressRoundTrips(@ForAll String text) throws Exception {
+    @Property
+    void acceptedAddressRoundTrips(String text) throws Exception {
         HostAddress address;
         try {
             address = HostAddress.parse(text);

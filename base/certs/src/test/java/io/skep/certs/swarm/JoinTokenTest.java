@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.certs.CredentialException;
 import io.skep.certs.Identifiers;
+import io.skep.property.Between;
+import io.skep.property.Property;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Random;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -98,14 +97,13 @@ class JoinTokenTest {
         assertThat(key.toString()).isEqualTo("SWMKEY-1-(hidden)");
     }
 
-    @Property(seed = "1")
-    void parsesOrRejectsAnyText(@ForAll String text) {
+    @Property
+    void parsesOrRejectsAnyText(String text) {
         assertParsesOrRefuses(text);
     }
 
-    @Property(seed = "1")
-    void changedCharacterYieldsDifferentOrInvalidToken(
-            @ForAll @IntRange(max = 84) int position, @ForAll char replacement) {
+    @Property
+    void changedCharacterYieldsDifferentOrInvalidToken(@Between(max = 84) int position, char replacement) {
         String text = JoinToken.generate(ROOT, new Random(7)).text();
         StringBuilder changed = new StringBuilder(text);
         changed.setCharAt(position, replacement);
@@ -131,8 +129,8 @@ class JoinTokenTest {
         assertThatThrownBy(() -> UnlockKey.parse("")).isInstanceOf(CredentialException.class);
     }
 
-    @Property(seed = "1")
-    void identifiersAlwaysHave25Characters(@ForAll byte[] noise) {
+    @Property
+    void identifiersAlwaysHave25Characters(byte[] noise) {
         assertThat(Identifiers.of(Arrays.copyOf(noise, 17))).matches("[0-9a-z]{25}");
     }
 }

@@ -3,24 +3,22 @@ package io.skep.certs.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.certs.x509.Certificates;
+import io.skep.property.Between;
+import io.skep.property.Property;
 import io.skep.wire.NodeRole;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Random;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.LongRange;
 
 class RenewalScheduleTest {
     private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
     private static final RootCertificateAuthority AUTHORITY = RootCertificateAuthority.create(NOW);
     private static final CertificateRequest REQUEST = CertificateRequest.generate();
 
-    @Property(tries = 100, seed = "1")
-    void renewsBetweenHalfAndFourFifthsOfValidity(
-            @ForAll @LongRange(min = 3600, max = 20_000_000) long seconds, @ForAll long seed) throws Exception {
+    @Property(tries = 100)
+    void renewsBetweenHalfAndFourFifthsOfValidity(@Between(min = 3600, max = 20_000_000) long seconds, long seed)
+            throws Exception {
         X509Certificate leaf = Certificates.parse(
                         AUTHORITY.sign(
                                 REQUEST.pem(),
@@ -39,8 +37,8 @@ class RenewalScheduleTest {
                         life.dividedBy(2).minusSeconds(1), life.multipliedBy(4).dividedBy(5));
     }
 
-    @Property(seed = "1")
-    void backsOffUpToOneHour(@ForAll @IntRange(min = 0) int failures, @ForAll long seed) {
+    @Property
+    void backsOffUpToOneHour(@Between(max = Integer.MAX_VALUE) int failures, long seed) {
         Duration delay = RenewalSchedule.retryDelay(failures, new Random(seed));
 
         assertThat(delay).isBetween(Duration.ZERO, Duration.ofHours(1));

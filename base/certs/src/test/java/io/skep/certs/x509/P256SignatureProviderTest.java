@@ -3,6 +3,7 @@ package io.skep.certs.x509;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.property.Property;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyFactory;
@@ -16,8 +17,6 @@ import java.security.spec.ECPoint;
 import java.security.spec.ECPublicKeySpec;
 import java.util.Arrays;
 import java.util.HexFormat;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 class P256SignatureProviderTest {
@@ -38,8 +37,8 @@ class P256SignatureProviderTest {
         return verifier.verify(signature);
     }
 
-    @Property(tries = 30, seed = "1")
-    void verifiesJdkSignatures(@ForAll byte[] text) throws Exception {
+    @Property(tries = 30)
+    void verifiesJdkSignatures(byte[] text) throws Exception {
         byte[] signature = sign(keys, text);
         assertThat(check(keys, text, signature)).isTrue();
         byte[] other = Arrays.copyOf(text, text.length + 1);
@@ -47,8 +46,8 @@ class P256SignatureProviderTest {
         assertThat(check(PrivateKeys.generateEcdsa(), text, signature)).isFalse();
     }
 
-    @Property(tries = 30, seed = "1")
-    void createsSignaturesThatJdkVerifies(@ForAll byte[] text) throws Exception {
+    @Property(tries = 30)
+    void createsSignaturesThatJdkVerifies(byte[] text) throws Exception {
         String provider = P256SignatureProvider.providerFor(P256SignatureProvider.ALGORITHM, keys.getPrivate());
         Signature signer = Signature.getInstance(P256SignatureProvider.ALGORITHM, provider);
         signer.initSign(keys.getPrivate());

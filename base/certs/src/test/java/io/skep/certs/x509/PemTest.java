@@ -10,6 +10,8 @@ import io.skep.certs.swarm.CertificateRequest;
 import io.skep.certs.swarm.NodeKeyFile;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.property.Between;
+import io.skep.property.Property;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,10 +20,7 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,8 +34,8 @@ class PemTest {
     @TempDir
     private Path directory;
 
-    @Property(seed = "1")
-    void blocksRoundTrip(@ForAll byte[] content, @ForAll byte[] more) throws Exception {
+    @Property
+    void blocksRoundTrip(byte[] content, byte[] more) throws Exception {
         Pem first = new Pem("A THING", Map.of("b-header", "1", "a-header", "2"), ByteString.copyFrom(content));
         Pem second = new Pem("OTHER", more);
         String text = "some words\n" + first.encode() + "between: them\n" + second.encode() + "and after";
@@ -56,21 +55,21 @@ class PemTest {
         assertThat(Pem.parse(ByteString.copyFrom(text), "test")).containsExactly(first, second);
     }
 
-    @Property(seed = "1")
-    void parsesOrRejectsAnyBytes(@ForAll byte[] noise) {
+    @Property
+    void parsesOrRejectsAnyBytes(byte[] noise) {
         readsOrRefuses(ByteString.copyFrom(noise));
     }
 
-    @Property(seed = "1")
-    void parsesOrRejectsCorruptKey(@ForAll @IntRange(max = 300) int position, @ForAll byte replacement) {
+    @Property
+    void parsesOrRejectsCorruptKey(@Between(max = 300) int position, byte replacement) {
         byte[] damaged = KEY_TEXT.toByteArray();
         damaged[position % damaged.length] = replacement;
         readsOrRefuses(ByteString.copyFrom(damaged));
         readsOrRefuses(ByteString.copyFrom(Arrays.copyOf(KEY_TEXT.toByteArray(), position % KEY_TEXT.size())));
     }
 
-    @Property(seed = "1")
-    void parsesOrRejectsAnyContentOfKnownType(@ForAll byte[] noise) {
+    @Property
+    void parsesOrRejectsAnyContentOfKnownType(byte[] noise) {
         for (String type : List.of(
                 "PRIVATE KEY", "ENCRYPTED PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", "DSA PRIVATE KEY")) {
             readsOrRefuses(ByteString.copyFromUtf8(new Pem(type, noise).encode()));

@@ -3,18 +3,15 @@ package io.skep.compose.file;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlWriter;
 import java.util.List;
 import java.util.Map;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
-import net.jqwik.api.Tuple;
+import org.junit.jupiter.api.Tag;
 
 @Tag("parser")
 final class InterpolationPropertiesTest {
@@ -23,38 +20,37 @@ final class InterpolationPropertiesTest {
     /** An expression, and the result that the specification gives it. */
     record Case(String text, String result) {}
 
-    @Provide
-    Arbitrary<String> fragments() {
-        Arbitrary<String> pieces = Arbitraries.of(
+    Generator<String> fragments() {
+        Generator<String> pieces = Generators.of(
                 "$", "${", "}", "{", "$$", "SET", "EMPTY", "x", "1", ":", "-", "+", "?", ":-", "=", " ", "#", "\n",
                 "\r", "'", "\"", "\\");
-        return Arbitraries.frequencyOf(
-                        Tuple.of(9, pieces), Tuple.of(1, Arbitraries.strings().ofLength(1)))
-                .list()
-                .ofMaxSize(20)
-                .map(parts -> String.join("", parts));
+        Generator<String> characters = Generators.characters().map(String::valueOf);
+        Generator<String> parts = random -> (random.nextInt(10) == 0 ? characters : pieces).next(random);
+        return parts.joined(0, 20);
     }
 
-    @Provide
-    Arbitrary<Case> expressions() {
-        Arbitrary<Case> leaves = Arbitraries.of(
+    Generator<Case> expressions() {
+        Generator<Case> leaves = Generators.of(
                 new Case("", ""),
                 new Case("-a:b ", "-a:b "),
                 new Case("$$", "$"),
                 new Case("{}", "{}"),
                 new Case("$SET.", "${SET} }$$."),
                 new Case("${UNSET}", ""));
-        return Arbitraries.recursive(
-                () -> leaves,
-                inner -> Combinators.combine(
-                                leaves,
-                                Arbitraries.of("SET", "EMPTY", "UNSET"),
-                                Arbitraries.of("-", ":-", "+", ":+"),
-                                inner,
-                                leaves)
-                        .as(InterpolationPropertiesTest::nest),
-                0,
-                6);
+        Generator<String> names = Generators.of("SET", "EMPTY", "UNSET");
+        Generator<String> operators = Generators.of("-", ":-", "+", ":+");
+        return random -> {
+            Case expression = leaves.next(random);
+            for (int depth = random.nextInt(7); depth > 0; depth--) {
+                expression = nest(
+                        leaves.next(random),
+                        names.next(random),
+                        operators.next(random),
+                        expression,
+                        leaves.next(random));
+            }
+            return expression;
+        };
     }
 
     private static Case nest(Case before, String name, String operator, Case operand, Case after) {
@@ -67,18 +63,18 @@ final class InterpolationPropertiesTest {
                 before.result() + result + after.result());
     }
 
-    @Property(tries = 500, seed = "1")
-    void nestedOperatorsFollowTheSpecification(@ForAll("expressions") Case expression) {
+    @Property(tries = 500)
+    void nestedOperatorsFollowTheSpecification(@From("expressions") Case expression) {
         assertThat(expand(expression.text())).isEqualTo(expression.result());
     }
 
-    @Property(tries = 500, seed = "2")
-    void doublingDollarSignsEscapesAnyText(@ForAll("fragments") String text) {
+    @Property(tries = 500)
+    void doublingDollarSignsEscapesAnyText(@From("fragments") String text) {
         assertThat(expand(text.replace("$", "$$"))).isEqualTo(text);
     }
 
-    @Property(tries = 1000, seed = "3")
-    void anyTextExpandsOrIsRejectedWithAReason(@ForAll("fragments") String text) {
+    @Property(tries = 1000)
+    void anyTextExpandsOrIsRejectedWithAReason(@From("fragments") String text) {
         try {
             assertThat(expand(text).length()).isLessThanOrEqualTo(3 * text.length());
         } catch (IllegalArgumentException e) {
@@ -86,8 +82,8 @@ final class InterpolationPropertiesTest {
         }
     }
 
-    @Property(tries = 1000, seed = "4")
-    void anyVariableFileIsReadOrRejectedAtALine(@ForAll("fragments") String text) {
+    @Property(tries = 1000)
+    void anyVariableFileIsReadOrRejectedAtALine(@From("fragments") String text) {
         try {
             assertThat(dotEnv("FIRST=1\nx" + text)).containsEntry("FIRST", "1");
         } catch (YamlException e) {
@@ -95,15 +91,15 @@ final class InterpolationPropertiesTest {
         }
     }
 
-    @Property(tries = 500, seed = "5")
-    void aQuotedValueReadsBack(@ForAll("fragments") String text) throws YamlException {
+    @Property(tries = 500)
+    void aQuotedValueReadsBack(@From("fragments") String text) throws YamlException {
         String value = new String(text.getBytes(UTF_8), UTF_8).replace("\0", "");
         String escaped = value.replaceAll("[\\\\\"$]", "\\\\$0").replace("\r", "\\r");
         assertThat(dotEnv("A=\"" + escaped + "\"")).isEqualTo(Map.of("A", value));
     }
 
-    @Property(tries = 500, seed = "6")
-    void anyShortSyntaxIsReadOrReported(@ForAll("fragments") String text, @ForAll("keys") String key) {
+    @Property(tries = 500)
+    void anyShortSyntaxIsReadOrReported(@From("fragments") String text, @From("keys") String key) {
         String yaml = YamlWriter.write(Map.of("services", Map.of("web", Map.of(key, List.of(text)))));
         try {
             assertThat(TestProjects.load(yaml, new Diagnostics()).services()).containsOnlyKeys("web");
@@ -112,9 +108,8 @@ final class InterpolationPropertiesTest {
         }
     }
 
-    @Provide
-    Arbitrary<String> keys() {
-        return Arbitraries.of("ports", "volumes", "devices", "extra_hosts", "environment", "env_file", "networks");
+    Generator<String> keys() {
+        return Generators.of("ports", "volumes", "devices", "extra_hosts", "environment", "env_file", "networks");
     }
 
     private static String expand(String text) {

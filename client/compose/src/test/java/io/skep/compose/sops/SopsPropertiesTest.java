@@ -5,10 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.common.JsonView;
+import io.skep.property.Between;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import io.skep.yaml.YamlReader;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -22,15 +29,8 @@ import java.util.Set;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
-import net.jqwik.api.Assume;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.CharRange;
-import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.Size;
-import net.jqwik.api.constraints.StringLength;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Writes its own files, so it needs no sops; {@link SopsDecryptorTest} checks the format against the real one. */
 @Tag("parser")
@@ -104,12 +104,12 @@ final class SopsPropertiesTest {
                 .withMessageNotContaining(SECRET);
     }
 
-    @Property(seed = "1", tries = 100)
-    void valuesRoundTrip(
-            @ForAll Format format,
-            @ForAll @StringLength(max = 30) @CharRange(from = '\t', to = '\u017f') String data,
-            @ForAll int port)
-            throws Exception {
+    Generator<String> values() {
+        return Generators.characters('\t', 0x17f).joined(0, 30);
+    }
+
+    @Property(tries = 100)
+    void valuesRoundTrip(Format format, @From("values") String data, int port) throws Exception {
         byte[] plain = decrypt(file(format, data, port));
 
         if (format == Format.DOTENV) {
@@ -126,12 +126,9 @@ final class SopsPropertiesTest {
     }
 
     /** An edit of white space or of base64's padding leaves the meaning unchanged. */
-    @Property(seed = "1", tries = 400)
+    @Property(tries = 400)
     void anEditIsRejectedOrChangesNothing(
-            @ForAll Format format,
-            @ForAll Random random,
-            @ForAll @IntRange(max = 2) int removed,
-            @ForAll @Size(max = 2) byte[] inserted)
+            Format format, Random random, @Between(max = 2) int removed, @Length(max = 2) byte[] inserted)
             throws Exception {
         String file = file(format, SECRET, 80);
         byte[] original = decrypt(file);
@@ -140,7 +137,7 @@ final class SopsPropertiesTest {
                 .replace(at, at + removed, new String(inserted, ISO_8859_1))
                 .toString();
         // With both a NUL and an invalid byte, it counts as a binary file.
-        Assume.that(!edited.contains("\0") || edited.chars().allMatch(each -> each < 0x80));
+        assumeTrue(!edited.contains("\0") || edited.chars().allMatch(each -> each < 0x80));
 
         try {
             assertThat(decrypt(edited)).as(edited).asString(UTF_8).isEqualTo(new String(original, UTF_8));
@@ -150,19 +147,16 @@ final class SopsPropertiesTest {
     }
 
     /** Nothing marks a file as encrypted before its first value. */
-    @Property(seed = "1", tries = 100)
-    void rejectsTruncatedFiles(@ForAll Format format, @ForAll Random random) throws Exception {
+    @Property(tries = 100)
+    void rejectsTruncatedFiles(Format format, Random random) throws Exception {
         String file = file(format, SECRET, 80).strip();
 
         assertRejected(file.substring(0, random.nextInt(file.indexOf(",data:") + 6, file.length())));
     }
 
-    @Property(seed = "1", tries = 100)
+    @Property(tries = 100)
     void rejectsInventedValues(
-            @ForAll Format format,
-            @ForAll @Size(max = 4) byte[] data,
-            @ForAll @Size(max = 40) byte[] iv,
-            @ForAll @Size(max = 20) byte[] tag)
+            Format format, @Length(max = 4) byte[] data, @Length(max = 40) byte[] iv, @Length(max = 20) byte[] tag)
             throws Exception {
         String invented =
                 "ENC[AES256_GCM,data:%s,iv:%s,tag:%s,type:str]".formatted(base64(data), base64(iv), base64(tag));
@@ -171,26 +165,26 @@ final class SopsPropertiesTest {
     }
 
     /** Neither the MAC nor a value's tag covers its type. */
-    @Example
+    @Test
     void rejectsAnUnknownType() throws Exception {
         assertRejected(file(Format.JSON, SECRET, 80).replace("type:int", "type:inu"));
     }
 
-    @Example
+    @Test
     void doesNotTakeAFileWithAnInvalidByteForPlainText() throws Exception {
         assertRejected(file(Format.DOTENV, SECRET, 80).replace("port=", "p\u00f6rt="));
         byte[] utf16 = file(Format.JSON, SECRET, 80).getBytes(UTF_16);
         assertRejected(new String(utf16, 0, utf16.length - 1, ISO_8859_1));
     }
 
-    @Example
+    @Test
     void leavesABinaryFileThatContainsAnEncryptedOneAlone() throws Exception {
         String archive = "\u00ff\0\0\n" + file(Format.DOTENV, SECRET, 80);
 
         assertThat(decrypt(archive)).asString(ISO_8859_1).isEqualTo(archive);
     }
 
-    @Example
+    @Test
     void rejectsOversizedDocuments() throws Exception {
         StringBuilder aliases = new StringBuilder("a0: &a0 [null]\n");
         for (int level = 1; level < 40; level++) {

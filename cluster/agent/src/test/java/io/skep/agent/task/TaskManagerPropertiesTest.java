@@ -3,23 +3,21 @@ package io.skep.agent.task;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.agent.VirtualTime;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tuple;
 import org.jspecify.annotations.Nullable;
 
 /** Checks task invariants under random assignments, container faults and agent restarts. */
@@ -42,8 +40,8 @@ class TaskManagerPropertiesTest {
     /** One random event, with its task and amount. */
     record Event(EventKind what, int task, int amount) {}
 
-    @Property(tries = 400, seed = "1")
-    void statesAreMonotonicAndTasksTerminate(@ForAll("events") List<Event> events, @ForAll long seed) {
+    @Property(tries = 400)
+    void statesAreMonotonicAndTasksTerminate(@From("events") List<Event> events, long seed) {
         TestNode node = new TestNode(seed);
         node.containers.faults(BAD);
         events.forEach(node::happen);
@@ -53,8 +51,8 @@ class TaskManagerPropertiesTest {
     }
 
     /** A restarted agent waits for a task that is stored as RUNNING, and never starts it again. */
-    @Property(tries = 200, seed = "1")
-    void aRunningTaskIsNotStartedAgain(@ForAll("events") List<Event> events, @ForAll long seed) {
+    @Property(tries = 200)
+    void aRunningTaskIsNotStartedAgain(@From("events") List<Event> events, long seed) {
         TestNode node = new TestNode(seed);
         for (Event event : events) {
             node.happen(event);
@@ -64,22 +62,19 @@ class TaskManagerPropertiesTest {
         }
     }
 
-    @Provide
-    Arbitrary<List<Event>> events() {
-        return Combinators.combine(
-                        Arbitraries.frequency(
-                                Tuple.of(8, EventKind.ASSIGN),
-                                Tuple.of(2, EventKind.REMOVE),
-                                Tuple.of(2, EventKind.EXIT),
-                                Tuple.of(2, EventKind.RESTART),
-                                Tuple.of(2, EventKind.DEPENDENCIES),
-                                Tuple.of(8, EventKind.PASS),
-                                Tuple.of(1, EventKind.LIST)),
-                        Arbitraries.integers().between(0, 3),
-                        Arbitraries.integers().between(0, 20))
-                .as(Event::new)
-                .list()
-                .ofMaxSize(60);
+    Generator<List<Event>> events() {
+        List<EventKind> weighted = new ArrayList<>();
+        for (EventKind kind : EventKind.values()) {
+            int weight = switch (kind) {
+                case ASSIGN, PASS -> 8;
+                case REMOVE, EXIT, RESTART, DEPENDENCIES -> 2;
+                case LIST -> 1;
+            };
+            weighted.addAll(Collections.nCopies(weight, kind));
+        }
+        Generator<Event> events =
+                random -> new Event(Generators.of(weighted).next(random), random.nextInt(4), random.nextInt(21));
+        return events.lists(0, 60);
     }
 
     /** A node with its assignments and reported statuses. */

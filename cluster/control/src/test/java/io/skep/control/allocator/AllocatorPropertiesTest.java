@@ -16,6 +16,7 @@ import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
 import io.skep.control.command.NetworkCommands;
 import io.skep.control.model.TaskStates;
+import io.skep.property.Property;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -38,8 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that random changes to services, tasks, nodes and networks never allocate a resource twice or leak one. */
@@ -50,8 +49,8 @@ public class AllocatorPropertiesTest {
         TaskState.ASSIGNED, TaskState.RUNNING, TaskState.COMPLETE, TaskState.FAILED, TaskState.ORPHANED
     };
 
-    @Property(tries = 200, seed = "1")
-    void neverAllocatesTwice(@ForAll long seed) {
+    @Property(tries = 200)
+    void neverAllocatesTwice(long seed) {
         Random random = new Random(seed);
         ReplicatedTestState world = world(node("n1").build(), node("n2").build());
         TestLeader leader = new TestLeader(world, ids(seed));

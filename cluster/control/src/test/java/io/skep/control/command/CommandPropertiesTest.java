@@ -14,6 +14,7 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.ControlLoop;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.model.IdSource;
+import io.skep.property.Property;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.wire.AttachNetwork;
@@ -39,8 +40,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import java.util.Set;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,8 +59,8 @@ class CommandPropertiesTest {
         TaskState.SHUTDOWN
     };
 
-    @Property(tries = 60, seed = "1")
-    void rejectedCommandsChangeNothingAndStateNeverRegresses(@ForAll long seed) {
+    @Property(tries = 60)
+    void rejectedCommandsChangeNothingAndStateNeverRegresses(long seed) {
         Random random = new Random(seed);
         ReplicatedTestState world =
                 world(node("n0").build(), node("n1").build(), node("n2").build());

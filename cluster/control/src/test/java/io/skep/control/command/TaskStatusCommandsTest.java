@@ -12,6 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
 import io.skep.control.model.ProtoTimes;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.ContainerStatus;
@@ -23,9 +25,6 @@ import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
 import java.time.Duration;
 import java.util.List;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
 class TaskStatusCommandsTest {
@@ -148,8 +147,8 @@ class TaskStatusCommandsTest {
         assertThat(stored("of-w2").getStatus().getState()).isEqualTo(TaskState.RUNNING);
     }
 
-    @Property(tries = 50, seed = "1")
-    void statesNeverGoBack(@ForAll @Size(max = 10) List<TaskState> states) {
+    @Property(tries = 50)
+    void statesNeverGoBack(@Length(max = 10) List<TaskState> states) {
         int highest = stored("of-w1").getStatus().getStateValue();
         for (TaskState state : states) {
             if (state != TaskState.UNRECOGNIZED) {

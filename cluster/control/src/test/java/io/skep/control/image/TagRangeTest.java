@@ -3,18 +3,16 @@ package io.skep.control.image;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.VersionTag;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -65,29 +63,24 @@ class TagRangeTest {
         assertThat(range.line(range.outside().getFirst())).isEqualTo(line);
     }
 
-    @Provide
-    Arbitrary<String> modes() {
-        return Arbitraries.of("notify", "digest", "patch", "minor");
+    Generator<String> modes() {
+        return Generators.of("notify", "digest", "patch", "minor");
     }
 
-    @Provide
-    Arbitrary<List<String>> repositories() {
-        Arbitrary<Integer> number = Arbitraries.integers().between(0, 3);
-        return Combinators.combine(
-                        Arbitraries.of(1, 2, 2026, 2027),
-                        number,
-                        number,
-                        Arbitraries.of("", "-alpine", "-rc1", "-ls9", "-ls10", "-a0bfb83", "-630c9f5"))
-                .as((major, minor, patch, suffix) -> major + "." + minor + "." + patch + suffix)
-                .list()
-                .uniqueElements()
-                .ofMinSize(1)
-                .ofMaxSize(60);
+    Generator<List<String>> repositories() {
+        Generator<Integer> majors = Generators.of(1, 2, 2026, 2027);
+        Generator<String> suffixes = Generators.of("", "-alpine", "-rc1", "-ls9", "-ls10", "-a0bfb83", "-630c9f5");
+        Generator<String> tags = random ->
+                majors.next(random) + "." + random.nextInt(4) + "." + random.nextInt(4) + suffixes.next(random);
+        return random -> Stream.generate(() -> tags.next(random))
+                .distinct()
+                .limit(Generators.integers(1, 60).next(random))
+                .toList();
     }
 
-    @Property(seed = "1")
+    @Property
     void noNewerReleaseIsOverlookedInAnyOrderOfTheList(
-            @ForAll("modes") String mode, @ForAll("repositories") List<String> tags, @ForAll long seed) {
+            @From("modes") String mode, @From("repositories") List<String> tags, long seed) {
         VersionTag current = VersionTag.parse(tags.getFirst()).orElseThrow();
         TagRange range = new TagRange(mode, current, tags);
         assertThat(Stream.concat(range.successors().stream(), range.outside().stream())
@@ -106,8 +99,8 @@ class TagRangeTest {
         assertThat(again.outside()).isEqualTo(range.outside());
     }
 
-    @Property(seed = "1")
-    void oneUpdateReachesTheNewestTag(@ForAll("modes") String mode, @ForAll("repositories") List<String> tags) {
+    @Property
+    void oneUpdateReachesTheNewestTag(@From("modes") String mode, @From("repositories") List<String> tags) {
         range(mode, tags.getFirst(), tags).successors().stream()
                 .findFirst()
                 .ifPresent(newest -> assertThat(new TagRange(mode, newest, tags).successors())

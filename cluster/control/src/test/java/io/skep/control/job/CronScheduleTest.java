@@ -3,6 +3,7 @@ package io.skep.control.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.property.Property;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -15,9 +16,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -127,9 +126,9 @@ class CronScheduleTest {
         assertThatThrownBy(() -> CronSchedule.parse(expression, ZoneOffset.UTC)).hasMessageContaining(error);
     }
 
-    @Property(tries = 2000, seed = "1")
+    @Property(tries = 2000)
     @Tag("parser")
-    void anyTextIsRejectedOrHasANextTime(@ForAll long seed) {
+    void anyTextIsRejectedOrHasANextTime(long seed) {
         Random random = new Random(seed);
         StringBuilder text = new StringBuilder();
         for (int fields = 5 + random.nextInt(2); fields > 0; fields--) {
@@ -152,9 +151,9 @@ class CronScheduleTest {
         assertThat(schedule.next(schedule.latest(now))).isEqualTo(schedule.next(now));
     }
 
-    @Property(tries = 100, seed = "2")
+    @Property(tries = 100)
     @Tag("parser")
-    void firesExactlyInTheMinutesThatMatch(@ForAll long seed) {
+    void firesExactlyInTheMinutesThatMatch(long seed) {
         Random random = new Random(seed);
         Field minute = Field.random(random, 0, 59);
         Field hour = Field.random(random, 0, 23);
@@ -186,8 +185,8 @@ class CronScheduleTest {
                 .isEqualTo(expected);
     }
 
-    @Property(tries = 200, seed = "3")
-    void eachLocalTimeFiresOnceAcrossDaylightSaving(@ForAll long seed) {
+    @Property(tries = 200)
+    void eachLocalTimeFiresOnceAcrossDaylightSaving(long seed) {
         Random random = new Random(seed);
         ZoneId zone = ZoneId.of(ZONES.get(random.nextInt(ZONES.size())));
         Instant change = zone.getRules()

@@ -6,6 +6,8 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
+import io.skep.property.Between;
+import io.skep.property.Property;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -32,9 +34,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.constraints.IntRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,11 +43,8 @@ import org.jspecify.annotations.Nullable;
 class SchedulerPropertiesTest {
     private static final int ACTS_MAX = 50;
 
-    @Property(tries = 150, seed = "1")
-    void matchesReferenceScheduler(
-            @ForAll long seed,
-            @ForAll @IntRange(max = 40) int nodes,
-            @ForAll @IntRange(min = 1, max = 60) int changes) {
+    @Property(tries = 150)
+    void matchesReferenceScheduler(long seed, @Between(max = 40) int nodes, @Between(min = 1, max = 60) int changes) {
         SchedulerPair world = new SchedulerPair(seed);
         for (int i = 0; i < nodes; i++) {
             world.addNode();
@@ -62,8 +58,8 @@ class SchedulerPropertiesTest {
     }
 
     /** As above, with so many nodes that most services have tasks on few of them only. */
-    @Property(tries = 8, seed = "1")
-    void matchesReferenceSchedulerOnManyNodes(@ForAll long seed) {
+    @Property(tries = 8)
+    void matchesReferenceSchedulerOnManyNodes(long seed) {
         SchedulerPair world = new SchedulerPair(seed);
         for (int i = 0; i < 1_500; i++) {
             world.addNode();

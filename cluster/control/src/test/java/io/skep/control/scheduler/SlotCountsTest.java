@@ -2,19 +2,18 @@ package io.skep.control.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.property.Between;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.Size;
 
 class SlotCountsTest {
-    @Property(tries = 200, seed = "1")
+    @Property(tries = 200)
     void behavesLikeHashMap(
-            @ForAll @Size(max = 400) List<@IntRange(max = 60) Integer> slots,
-            @ForAll @Size(min = 1, max = 50) List<@IntRange(min = -2, max = 2) Integer> changes) {
+            @Length(max = 400) List<@Between(max = 60) Integer> slots,
+            @Length(min = 1, max = 50) List<@Between(min = -2, max = 2) Integer> changes) {
         SlotCounts counts = new SlotCounts();
         Map<Integer, Integer> expected = new HashMap<>();
         for (int i = 0; i < slots.size(); i++) {

@@ -2,22 +2,19 @@ package io.skep.builder.dockerfile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
 
 /** Properties of the Dockerfile parser that hold for any input. */
 @Tag("parser")
 final class DockerfilePropertiesTest {
-    private static final String SEED = "4711";
-
     private static final List<String> PIECES = List.of(
             "FROM bb",
             "FROM",
@@ -60,13 +57,12 @@ final class DockerfilePropertiesTest {
             "?",
             "\0");
 
-    @Provide
-    Arbitrary<String> texts() {
-        return Arbitraries.of(PIECES).list().ofMaxSize(40).map(pieces -> String.join("", pieces));
+    Generator<String> texts() {
+        return Generators.of(PIECES).joined(0, 40);
     }
 
-    @Property(tries = 2000, seed = SEED)
-    void parsesOrRejectsAnyText(@ForAll("texts") String text) {
+    @Property(tries = 2000)
+    void parsesOrRejectsAnyText(@From("texts") String text) {
         try {
             Dockerfile file = Dockerfile.parse(text);
             assertThat(file.stages()).isNotEmpty();
@@ -79,8 +75,8 @@ final class DockerfilePropertiesTest {
         }
     }
 
-    @Property(tries = 2000, seed = SEED)
-    void expandsOrRejectsAnyWord(@ForAll("texts") String text) {
+    @Property(tries = 2000)
+    void expandsOrRejectsAnyWord(@From("texts") String text) {
         try {
             assertThat(ShellExpansion.expandWord(text, '\\', name -> name.equals("a") ? "value" : null))
                     .isNotNull();
@@ -90,8 +86,8 @@ final class DockerfilePropertiesTest {
     }
 
     /** Line layout does not change the parsed instructions. */
-    @Property(tries = 500, seed = SEED)
-    void ignoresFormatting(@ForAll Random random) {
+    @Property(tries = 500)
+    void ignoresFormatting(Random random) {
         StringBuilder plain = new StringBuilder("FROM bb\n");
         StringBuilder spread = new StringBuilder("from bb\n");
         for (int i = random.nextInt(8); i >= 0; i--) {
@@ -122,25 +118,20 @@ final class DockerfilePropertiesTest {
         return commands;
     }
 
-    @Provide
-    Arbitrary<String> patterns() {
-        return Arbitraries.of("a", "b", "/", "*", "?", "**/", "[ab]")
-                .list()
-                .ofMaxSize(8)
-                .map(parts -> {
-                    String pattern = String.join("", parts);
-                    // Three stars do not parse the same as ** followed by *.
-                    return pattern.replaceAll("\\*{3,}", "**");
-                });
+    Generator<String> patterns() {
+        return Generators.of("a", "b", "/", "*", "?", "**/", "[ab]").lists(0, 8).map(parts -> {
+            String pattern = String.join("", parts);
+            // Three stars do not parse the same as ** followed by *.
+            return pattern.replaceAll("\\*{3,}", "**");
+        });
     }
 
-    @Provide
-    Arbitrary<String> paths() {
-        return Arbitraries.of("a", "b", "/").list().ofMaxSize(10).map(parts -> String.join("", parts));
+    Generator<String> paths() {
+        return Generators.of("a", "b", "/").joined(0, 10);
     }
 
-    @Property(tries = 3000, seed = SEED)
-    void globsMatchLikeEquivalentRegex(@ForAll("patterns") String pattern, @ForAll("paths") String path) {
+    @Property(tries = 3000)
+    void globsMatchLikeEquivalentRegex(@From("patterns") String pattern, @From("paths") String path) {
         String regular = pattern.replaceAll("\\*\\*/?$", "\1")
                 .replaceAll("\\*\\*/?", "\2")
                 .replace("*", "[^/]*")

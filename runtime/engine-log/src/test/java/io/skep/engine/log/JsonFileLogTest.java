@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.skep.common.OutputStreamKind;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,10 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.Size;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("parser")
-@org.junit.jupiter.api.Tag("privileged")
 @Tag("privileged")
 final class JsonFileLogTest {
     private static final LogOptions ALL = new LogOptions(true, true, false, -1, null, null);
@@ -94,8 +92,8 @@ final class JsonFileLogTest {
         assertThat(Files.readString(path())).contains("\"attrs\":{\"a\":\"1\",\"b\":\"\\\"2\\\"\"},\"time\"");
     }
 
-    @Property(tries = 200, seed = "1")
-    void roundTripsAnyLine(@ForAll @Size(max = 200) byte[] bytes) {
+    @Property(tries = 200)
+    void roundTripsAnyLine(@Length(max = 200) byte[] bytes) {
         byte[] valid = new String(bytes, StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         LogLine written = new LogLine(OutputStreamKind.STDERR, START, ByteString.copyFrom(bytes));
@@ -299,8 +297,8 @@ final class JsonFileLogTest {
         assertThat(new ProcessBuilder(command).inheritIO().start().waitFor()).isZero();
     }
 
-    @Property(tries = 100, seed = "1")
-    void splitsLinesRegardlessOfChunking(@ForAll @Size(max = 30) List<@Size(max = 9000) byte[]> chunks) {
+    @Property(tries = 100)
+    void splitsLinesRegardlessOfChunking(@Length(max = 30) List<@Length(max = 9000) byte[]> chunks) {
         LineSplitter splitter = new LineSplitter(OutputStreamKind.STDOUT, () -> START);
         ByteArrayOutputStream put = new ByteArrayOutputStream();
         List<LogLine> lines = new ArrayList<>();

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.EngineException;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -11,17 +15,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 class PaxInputTest {
@@ -60,7 +58,7 @@ class PaxInputTest {
         return entries;
     }
 
-    @Example
+    @Test
     void rejectsInvalidSize() throws IOException {
         assertThat(read(archive("size", "3"))).isEqualTo(1);
         for (String size : new String[] {"-3", "9223372036854775807", "x"}) {
@@ -70,8 +68,7 @@ class PaxInputTest {
         }
     }
 
-    @Provide
-    Arbitrary<byte[]> damaged() {
+    Generator<byte[]> damaged() {
         Map<String, String> records = Map.of(
                 "path",
                 "a/\u00e9",
@@ -83,33 +80,34 @@ class PaxInputTest {
                 "b",
                 "mtime",
                 "1.5");
-        Arbitrary<byte[]> samples = Combinators.combine(
-                        Arbitraries.of("GNU.sparse.map", "SCHILY.xattr.user.a", "mtime", "path", "size"),
-                        Arbitraries.of('0', '5', 'L', 'K', 'S', 'x', 'g', 'X', '1'))
-                .as((key, kind) -> {
-                    byte[] archive = archive(key, records.getOrDefault(key, ""));
-                    archive[2 * BLOCK_BYTES + KIND_AT] = (byte) (char) kind;
-                    return archive;
-                });
+        Generator<byte[]> samples = random -> {
+            String key = Generators.of("GNU.sparse.map", "SCHILY.xattr.user.a", "mtime", "path", "size")
+                    .next(random);
+            char kind = Generators.characters("05LKSxgX1").next(random);
+            byte[] archive = archive(key, records.getOrDefault(key, ""));
+            archive[2 * BLOCK_BYTES + KIND_AT] = (byte) kind;
+            return archive;
+        };
         // The headers are the first and third block; the second is the record.
-        Arbitrary<Integer> places = Arbitraries.integers().between(0, 4 * BLOCK_BYTES - 1);
-        Arbitrary<Integer> sizes = Arbitraries.integers().between(124, 157);
-        return Combinators.combine(
-                        samples,
-                        Arbitraries.oneOf(
-                                places,
-                                sizes,
-                                sizes.map(at -> at + 2 * BLOCK_BYTES),
-                                places.map(at -> BLOCK_BYTES + at % 24)),
-                        Arbitraries.oneOf(Arbitraries.bytes(), Arbitraries.of((byte) '9', (byte) 0x80, (byte) 0xff)),
-                        Arbitraries.integers().between(0, 5000))
-                .as((archive, place, value, length) -> {
-                    archive[place] = value;
-                    for (int header = 0; header < 4; header++) {
-                        seal(archive, header * BLOCK_BYTES);
-                    }
-                    return length > 2500 ? archive : Arrays.copyOf(archive, length);
-                });
+        Generator<Integer> places = Generators.integers(0, 4 * BLOCK_BYTES - 1);
+        Generator<Integer> sizes = Generators.integers(124, 157);
+        return random -> {
+            byte[] archive = samples.next(random);
+            int place = Generators.oneOf(
+                            places,
+                            sizes,
+                            sizes.map(at -> at + 2 * BLOCK_BYTES),
+                            places.map(at -> BLOCK_BYTES + at % 24))
+                    .next(random);
+            byte value = Generators.oneOf(Generators.bytes(), Generators.of((byte) '9', (byte) 0x80, (byte) 0xff))
+                    .next(random);
+            int length = Generators.integers(0, 5000).next(random);
+            archive[place] = value;
+            for (int header = 0; header < 4; header++) {
+                seal(archive, header * BLOCK_BYTES);
+            }
+            return length > 2500 ? archive : Arrays.copyOf(archive, length);
+        };
     }
 
     /** Recomputes a header's checksum, which the parser checks first. */
@@ -127,8 +125,8 @@ class PaxInputTest {
         }
     }
 
-    @Property(seed = "1")
-    void parsesOrRejectsAnyArchive(@ForAll("damaged") byte[] archive) {
+    @Property
+    void parsesOrRejectsAnyArchive(@From("damaged") byte[] archive) {
         try {
             assertThat(read(archive)).isLessThan(10);
         } catch (IOException | EngineException e) {

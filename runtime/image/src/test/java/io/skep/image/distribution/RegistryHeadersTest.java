@@ -4,25 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.image.distribution.RegistryHeaders.Challenge;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 final class RegistryHeadersTest {
     private static final URI PAGE = URI.create("https://hive.example/v2/bee/tags/list");
 
-    @Example
+    @Test
     void parsesRegistryHeaders() throws RegistryException {
         assertThat(challenge("Bearer realm=\"https://a.example/t\",service=hive, scope=\"a b,c\""))
                 .isEqualTo(new Challenge(
@@ -39,7 +38,7 @@ final class RegistryHeadersTest {
         assertThat(RegistryHeaders.retryAfter("soon", now)).isZero();
     }
 
-    @Example
+    @Test
     void picksSupportedChallenge() {
         Challenge token = new Challenge("bearer", Map.of("realm", "https://a.example/t"));
         assertThat(challenge("Basic realm=\"hive\"", "Bearer realm=\"https://a.example/t\""))
@@ -56,7 +55,7 @@ final class RegistryHeadersTest {
         return RegistryHeaders.challenge(List.of(headers));
     }
 
-    @Example
+    @Test
     void keepsTlsOnRedirectToSameServer() throws RegistryException {
         assertThat(RegistryHeaders.follow(PAGE, "http://hive.example/up?a=%2F"))
                 .hasToString("https://hive.example/up?a=%2F");
@@ -69,14 +68,14 @@ final class RegistryHeadersTest {
         }
     }
 
-    @Example
+    @Test
     void rejectsInvalidUrl() {
         assertThatThrownBy(() -> RegistryHeaders.follow(PAGE, "a b"))
                 .isInstanceOf(RegistryException.class)
                 .hasMessage("invalid URL \"a b\" in registry response");
     }
 
-    @Example
+    @Test
     void parsesQuicklyOrRejectsLongHeaders() {
         for (String piece : new String[] {"a", "<", "a=\"", "<a>; ", "= "}) {
             String header = "x " + piece.repeat((RegistryHeaders.LENGTH_MAX - 2) / piece.length());
@@ -86,9 +85,8 @@ final class RegistryHeadersTest {
                 .hasMessage("registry response header Link is longer than 16384 characters");
     }
 
-    @Provide
-    Arbitrary<String> headers() {
-        return Arbitraries.of(
+    Generator<String> headers() {
+        return Generators.of(
                         "Bearer ",
                         "realm=",
                         "\"",
@@ -109,13 +107,11 @@ final class RegistryHeadersTest {
                         ":",
                         "//",
                         "\0")
-                .list()
-                .ofMaxSize(30)
-                .map(pieces -> String.join("", pieces));
+                .joined(0, 30);
     }
 
-    @Property(seed = "1")
-    void parsesOrRejectsAnyHeader(@ForAll("headers") String header) {
+    @Property
+    void parsesOrRejectsAnyHeader(@From("headers") String header) {
         reads(header);
     }
 

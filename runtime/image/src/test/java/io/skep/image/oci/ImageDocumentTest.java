@@ -4,16 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.MediaTypes;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -57,8 +55,8 @@ final class ImageDocumentTest {
                 .hasMessageContaining(reason);
     }
 
-    @Property(tries = 2000, seed = "1")
-    void parsesOrRejectsCorruptInput(@ForAll("damaged") byte[] document) {
+    @Property(tries = 2000)
+    void parsesOrRejectsCorruptInput(@From("damaged") byte[] document) {
         try {
             assertThat(ImageDocument.parse(MediaTypes.OCI_MANIFEST, document).children())
                     .isNotNull();
@@ -68,15 +66,9 @@ final class ImageDocumentTest {
     }
 
     /** A document with a range of characters replaced. */
-    @Provide
-    Arbitrary<byte[]> damaged() {
+    Generator<byte[]> damaged() {
         String sample = MANIFEST.replace('\'', '"');
-        Arbitrary<Integer> places = Arbitraries.integers().between(0, sample.length());
-        Arbitrary<String> pieces = Arbitraries.strings()
-                .withChars("{}[]\",:\\0123456789.eE+-truefalsn \n\u0000\u00e9")
-                .ofMaxLength(4);
-        return Combinators.combine(places, places, pieces)
-                .as((a, b, piece) -> (sample.substring(0, Math.min(a, b)) + piece + sample.substring(Math.max(a, b)))
-                        .getBytes(StandardCharsets.UTF_8));
+        return Generators.edits(sample, "{}[]\",:\\0123456789.eE+-truefalsn \n\u0000\u00e9")
+                .map(text -> text.getBytes(StandardCharsets.UTF_8));
     }
 }

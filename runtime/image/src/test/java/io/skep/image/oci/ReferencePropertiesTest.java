@@ -3,19 +3,17 @@ package io.skep.image.oci;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 final class ReferencePropertiesTest {
-    @Provide
-    Arbitrary<String> names() {
-        return Arbitraries.of(
+    Generator<String> names() {
+        return Generators.of(
                         "docker.io",
                         "index.docker.io",
                         "library",
@@ -36,13 +34,11 @@ final class ReferencePropertiesTest {
                         "::1",
                         " ",
                         "\u00e9")
-                .list()
-                .ofMaxSize(9)
-                .map(pieces -> String.join("", pieces));
+                .joined(0, 9);
     }
 
-    @Property(seed = "1")
-    void roundTripsOrRejectsAnyText(@ForAll("names") String text) {
+    @Property
+    void roundTripsOrRejectsAnyText(@From("names") String text) {
         Reference reference;
         try {
             reference = Reference.parse(text);
@@ -54,7 +50,7 @@ final class ReferencePropertiesTest {
         assertThat(Reference.parse(reference.familiar()).canonical()).isEqualTo(reference.canonical());
     }
 
-    @Example
+    @Test
     void rejectsLongNameBeforeMatching() {
         for (String piece : new String[] {"a.", "a-", "a/", "a"}) {
             String text = piece.repeat(1_000_000) + "a";

@@ -3,6 +3,9 @@ package io.skep.network.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.Subnet;
+import io.skep.property.Between;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -10,11 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.Size;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("parser")
@@ -74,8 +73,8 @@ final class DnsQuestionTest {
                 .isEmpty();
     }
 
-    @Property(seed = "1")
-    void toleratesArbitraryBytes(@ForAll @Size(max = 80) byte[] message) {
+    @Property
+    void toleratesArbitraryBytes(@Length(max = 80) byte[] message) {
         DnsQuestion.parse(message).ifPresent(parsed -> assertRefusalEchoes(parsed, message));
 
         // The same bytes as the additional section of a valid query.
@@ -87,9 +86,8 @@ final class DnsQuestionTest {
         assertRefusalEchoes(query, extended.toByteArray());
     }
 
-    @Property(seed = "1")
-    void toleratesMalformedQuery(
-            @ForAll @IntRange(max = 60) int at, @ForAll byte value, @ForAll @IntRange(max = 60) int length) {
+    @Property
+    void toleratesMalformedQuery(@Between(max = 60) int at, byte value, @Between(max = 60) int length) {
         byte[] message = message("9.0.0.10.in-addr.arpa.of.somebody", DnsQuestion.TYPE_PTR, 1);
         message[Math.min(at, message.length - 1)] = value;
         DnsQuestion.parse(Arrays.copyOf(message, length)).ifPresent(question -> {

@@ -2,17 +2,16 @@ package io.skep.network.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.property.Between;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HexFormat;
 import java.util.List;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.Size;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 final class NetlinkTest {
@@ -31,7 +30,7 @@ final class NetlinkTest {
         return Netlink.responses(ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder()));
     }
 
-    @Example
+    @Test
     void parsesResponses() {
         assertThat(answers(messages())).hasSize(2).allSatisfy(answer -> {
             assertThat(answer.type()).isEqualTo(16);
@@ -49,7 +48,7 @@ final class NetlinkTest {
     }
 
     /** Compares with the bytes that iproute2 sends, because many kernels lack these interface types. */
-    @Example
+    @Test
     void subInterfaceRequestsMatchIproute2() throws IOException {
         assertThat(attributes(Netlink.vlan("d0.50", 3, 50)))
                 .contains("0800050003000000")
@@ -59,16 +58,15 @@ final class NetlinkTest {
         assertThat(attributes(SubInterfaces.message(branch, 3, 7))).endsWith("06000100020000000600020002000000");
     }
 
-    @Property(seed = "1")
-    void skipsMalformedResponses(
-            @ForAll @IntRange(max = 87) int at, @ForAll byte value, @ForAll @IntRange(max = 88) int length) {
+    @Property
+    void skipsMalformedResponses(@Between(max = 87) int at, byte value, @Between(max = 88) int length) {
         byte[] messages = messages();
         messages[at % messages.length] = value;
         requireWithin(java.util.Arrays.copyOf(messages, Math.min(length, messages.length)));
     }
 
-    @Property(seed = "1")
-    void toleratesArbitraryBytes(@ForAll @Size(max = 100) byte[] bytes) {
+    @Property
+    void toleratesArbitraryBytes(@Length(max = 100) byte[] bytes) {
         requireWithin(bytes);
     }
 

@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.torture.RegisterOperation.Action;
 import io.skep.e2e.torture.RegisterOperation.Outcome;
+import io.skep.property.Property;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -183,14 +182,14 @@ class LinearizabilityTest {
         assertLinearizable();
     }
 
-    @Property(seed = "1")
-    void acceptsAnyHistoryOfCorrectRegister(@ForAll long seed) {
+    @Property
+    void acceptsAnyHistoryOfCorrectRegister(long seed) {
         assertThat(Linearizability.violation(recorded(new Random(seed), 200, 5)))
                 .isNull();
     }
 
-    @Property(seed = "1")
-    void rejectsReadOfLongOverwrittenValue(@ForAll long seed) {
+    @Property
+    void rejectsReadOfLongOverwrittenValue(long seed) {
         Random random = new Random(seed);
         List<RegisterOperation> real = recorded(random, 120, 4);
         List<RegisterOperation> reads = real.stream()
@@ -216,8 +215,8 @@ class LinearizabilityTest {
         assertThat(Linearizability.violation(planted)).isNotNull();
     }
 
-    @Property(tries = 3000, seed = "1")
-    void agreesWithBruteForce(@ForAll long seed) {
+    @Property(tries = 3000)
+    void agreesWithBruteForce(long seed) {
         Random random = new Random(seed);
         List<RegisterOperation> some = random.nextBoolean() ? recorded(random, 6, 3) : arbitrary(random, 6);
         if (random.nextInt(3) == 0 && !some.isEmpty()) {

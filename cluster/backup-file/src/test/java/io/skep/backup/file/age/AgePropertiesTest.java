@@ -4,21 +4,19 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.skep.property.Between;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.Size;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 final class AgePropertiesTest {
@@ -56,11 +54,9 @@ final class AgePropertiesTest {
         }
     }
 
-    @Property(seed = "1", tries = 20)
+    @Property(tries = 20)
     void roundTripsAroundChunkBoundaries(
-            @ForAll @IntRange(max = 2) int chunks,
-            @ForAll @IntRange(min = -2, max = 17) int extra,
-            @ForAll boolean passphrase)
+            @Between(max = 2) int chunks, @Between(min = -2, max = 17) int extra, boolean passphrase)
             throws IOException {
         int length = Math.max(0, chunks * CHUNK_BYTES + extra);
         AgeFile file = new AgeFile(encrypt(length, passphrase));
@@ -71,8 +67,8 @@ final class AgePropertiesTest {
                 .isNull();
     }
 
-    @Property(seed = "1", tries = 100)
-    void reportsTruncation(@ForAll boolean passphrase, @ForAll @IntRange(max = 400) int position) {
+    @Property(tries = 100)
+    void reportsTruncation(boolean passphrase, @Between(max = 400) int position) {
         byte[] file = passphrase ? forPassphrase : forKey;
         byte[] cut = Arrays.copyOf(file, 1 + position % (file.length - 1));
 
@@ -81,12 +77,9 @@ final class AgePropertiesTest {
                 .withMessageContaining("truncated");
     }
 
-    @Property(seed = "1", tries = 300)
+    @Property(tries = 300)
     void rejectsAnyEdit(
-            @ForAll boolean passphrase,
-            @ForAll Random random,
-            @ForAll @IntRange(max = 3) int removed,
-            @ForAll @Size(max = 3) byte[] inserted) {
+            boolean passphrase, Random random, @Between(max = 3) int removed, @Length(max = 3) byte[] inserted) {
         String file = new String(passphrase ? forPassphrase : forKey, ISO_8859_1);
         int at = random.nextInt(file.length() + 1);
         String edited = new StringBuilder(file)
@@ -98,8 +91,8 @@ final class AgePropertiesTest {
         }
     }
 
-    @Property(seed = "1", tries = 15)
-    void rejectsDroppedRepeatedAndReorderedChunks(@ForAll @Size(max = 4) List<@IntRange(max = 2) Integer> order)
+    @Property(tries = 15)
+    void rejectsDroppedRepeatedAndReorderedChunks(@Length(max = 4) List<@Between(max = 2) Integer> order)
             throws IOException {
         String file = new String(encrypt(3 * CHUNK_BYTES, false), ISO_8859_1);
         int payload = file.length() - 3 * SEALED_CHUNK_BYTES;
@@ -116,23 +109,23 @@ final class AgePropertiesTest {
     }
 
     /** Stanzas that are well-formed enough to reach the identities. */
-    @Provide
-    Arbitrary<String> stanzas() {
-        Arbitrary<String> base64 = Arbitraries.of(0, 1, 15, 16, 17, 31, 32, 33, 47)
-                .flatMap(length -> Arbitraries.of(new byte[length], content(length)))
+    Generator<String> stanzas() {
+        Generator<Integer> lengths = Generators.of(0, 1, 15, 16, 17, 31, 32, 33, 47);
+        Generator<String> base64 = Generators.oneOf(lengths.map(byte[]::new), lengths.map(AgePropertiesTest::content))
                 .map(AgeStanza::encode);
-        Arbitrary<String> factor =
-                Arbitraries.of("", "", " 1", " 3", " 0", " 03", " -3", " 23", " 31", " 99", " 4294967299", " 3 3");
-        return Combinators.combine(Arbitraries.of("X25519", "scrypt", "other", ""), base64, factor, base64)
-                .as((type, argument, more, body) -> "-> " + type + " " + argument + more + "\n" + body + "\n");
+        Generator<String> factor =
+                Generators.of("", "", " 1", " 3", " 0", " 03", " -3", " 23", " 31", " 99", " 4294967299", " 3 3");
+        Generator<String> type = Generators.of("X25519", "scrypt", "other", "");
+        return random -> "-> %s %s%s\n%s\n"
+                .formatted(type.next(random), base64.next(random), factor.next(random), base64.next(random));
     }
 
-    @Property(seed = "1", tries = 300)
-    void rejectsInventedStanzas(@ForAll("stanzas") String stanza, @ForAll @IntRange(min = 1, max = 2) int count) {
+    @Property(tries = 300)
+    void rejectsInventedStanzas(@From("stanzas") String stanza, @Between(min = 1, max = 2) int count) {
         assertRejected((VERSION + stanza.repeat(count) + MAC + "x".repeat(40)).getBytes(ISO_8859_1));
     }
 
-    @Example
+    @Test
     void limitsTheHeader() {
         for (String header : List.of(
                 "-> " + "x".repeat(1 << 17) + "\n\n",
@@ -144,9 +137,9 @@ final class AgePropertiesTest {
         }
     }
 
-    @Property(seed = "1", tries = 100)
+    @Property(tries = 100)
     void keysRoundTripAndAnyMistypedCharacterIsRejected(
-            @ForAll @Size(32) byte[] scalar, @ForAll Random random, @ForAll @IntRange(min = 33, max = 126) int typed)
+            @Length(min = 32, max = 32) byte[] scalar, Random random, @Between(min = 33, max = 126) int typed)
             throws IOException {
         String secret = Bech32.encode("age-secret-key-", scalar);
         AgePrivateKey key = AgePrivateKey.parseFile(secret).getFirst();
@@ -174,8 +167,8 @@ final class AgePropertiesTest {
         return changed.toString();
     }
 
-    @Property(seed = "1", tries = 100)
-    void rejectsKeysOfAnotherLengthOrKind(@ForAll @Size(max = 64) byte[] bytes) {
+    @Property(tries = 100)
+    void rejectsKeysOfAnotherLengthOrKind(@Length(max = 64) byte[] bytes) {
         String prefix = bytes.length == AgePrimitives.KEY_BYTES ? "age1plugin" : "age";
 
         assertThatIOException().isThrownBy(() -> AgePublicKey.parse(Bech32.encode(prefix, bytes)));

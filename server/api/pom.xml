@@ -85,6 +85,13 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <!-- For the OpenAPI file. -->
+    <dependency>
+      <groupId>com.github.victools</groupId>
+      <artifactId>jsonschema-generator</artifactId>
+      <version>5.0.0</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

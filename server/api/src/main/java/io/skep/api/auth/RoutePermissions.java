@@ -3,6 +3,7 @@ package io.skep.api.auth;
 import io.skep.wire.AccessRule.Role;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The permission that each endpoint requires. An endpoint that is not listed requires the admin role.
@@ -11,7 +12,7 @@ import java.util.Map;
  * commands are checked on the receiving manager and on the leader, and containers are authorized through their tasks
  * ({@link AuthorizationFilter}).
  */
-final class RoutePermissions {
+public final class RoutePermissions {
     /** The permission required to call an endpoint. */
     enum Permission {
         /** No permission, because clients negotiate the API version before any other request. */
@@ -326,6 +327,14 @@ final class RoutePermissions {
     /** Returns the permission that a route, such as {@code GET /services/{id}}, requires. */
     static Permission required(String route) {
         return TABLE.getOrDefault(route, Permission.ADMINISTER);
+    }
+
+    public static Role role(String route) {
+        return required(route).role();
+    }
+
+    public static Set<String> routes() {
+        return Set.copyOf(TABLE.keySet());
     }
 
     static Map<String, Permission> table() {

@@ -5,7 +5,10 @@ public final class TaskErrors {
     /** Matches Docker Engine's message. */
     public static final String UNHEALTHY = "dockerexec: unhealthy container";
 
-    /** Starts the error of a task that goes on although its health check has never passed. */
+    /**
+     * Starts the error of a task that goes on although its health check has never passed. Leaders before 0.5.0 match
+     * it.
+     */
     public static final String NOT_HEALTHY_YET = "waiting for its health check to pass";
 
     public static final String OUT_OF_MEMORY = "out of memory: the kernel killed a process of the container";

@@ -11,7 +11,10 @@ public final class VolumeWriters {
     /** Allows a task to write to a volume that a database server also uses. */
     public static final String MANY = "many";
 
-    /** The status suffix of a task that waits for its predecessor. The leader then stops the predecessor. */
+    /**
+     * The status suffix of a task that waits for its predecessor. A leader before 0.5.0 stops the predecessor only on
+     * this text.
+     */
     public static final String AWAITS_PREDECESSOR = "that task stops first, despite start-first";
 
     private VolumeWriters() {}

@@ -12,6 +12,7 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskBatch;
 import io.skep.wire.TaskChange;
 import io.skep.wire.TaskStatus;
+import io.skep.wire.TaskWaitCode;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -191,6 +192,11 @@ final class TaskDecoder {
         }
         if (rest.hasContainer()) {
             status.setContainer(rest.getContainer());
+        }
+        if (!rest.getWaitCode().equals(TaskWaitCode.getDefaultInstance())) {
+            status.setWaitCode(rest.getWaitCode());
+        } else if (rest.hasWaitCode()) {
+            status.clearWaitCode();
         }
         if (rest.hasPortStatus()) {
             status.setPortStatus(rest.getPortStatus());

@@ -257,6 +257,10 @@ final class TaskEncoder {
                 change.addCleared(TaskStatus.APPLIED_BY_FIELD_NUMBER);
             }
         }
+        // An empty message removes it, because older releases fail on the number of an unknown cleared field.
+        if (!after.getWaitCode().equals(before.getWaitCode())) {
+            change.getRestBuilder().setWaitCode(after.getWaitCode());
+        }
         addTimes(change, before, after);
         if (after.hasContainer()) {
             if (!before.hasContainer() || !after.getContainer().equals(before.getContainer())) {

@@ -420,6 +420,9 @@ final class ReplayTest {
         }
         if (random.nextInt(4) == 0) {
             status.setErr("error " + random.nextInt(2));
+            if (random.nextBoolean()) {
+                status.getWaitCodeBuilder().setReason("dependency").setErrHash(random.nextInt(2));
+            }
         }
         if (random.nextBoolean()) {
             status.setAppliedBy("node-" + random.nextInt(NAMES)).setAppliedAt(time(random));

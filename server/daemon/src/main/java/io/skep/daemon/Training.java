@@ -1,6 +1,8 @@
 package io.skep.daemon;
 
 import io.skep.api.ApiServer;
+import io.skep.apitypes.stack.StackRoutes;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;
 import io.skep.config.HostEnvironment;
@@ -44,7 +46,7 @@ final class Training {
             "/containers/json",
             "/images/json",
             "/volumes",
-            "/skep/status",
+            StatusRoutes.STATUS.pattern(),
             "/unknown");
     /** A service whose image is in a nonexistent registry. */
     private static final String SERVICE = """
@@ -150,7 +152,7 @@ final class Training {
         }
         request(
                 "POST",
-                "/skep/build",
+                StackRoutes.BUILD.pattern(),
                 JsonText.compactWithoutNulls(Map.of(
                         "Name", "127.0.0.1:1/built:1",
                         "Dockerfile",

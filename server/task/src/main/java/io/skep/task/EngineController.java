@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.TaskOperation;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.control.model.ComposeBehaviour;
@@ -337,7 +338,7 @@ final class EngineController implements TaskController {
         } catch (EngineException e) {
             cancellation.check();
             if (e.kind() == EngineException.Kind.UNAVAILABLE) {
-                throw TaskFailure.waiting("waits: " + e.text());
+                throw TaskFailure.waiting(WaitingReason.MOUNT_UNAVAILABLE, "waits: " + e.text());
             }
             throw e;
         }
@@ -415,7 +416,7 @@ final class EngineController implements TaskController {
         if (firstStartStatus.isEmpty()) {
             firstStartStatus = ExitReasons.notHealthyYet(state);
         }
-        return TaskFailure.waiting(firstStartStatus);
+        return TaskFailure.waiting(WaitingReason.HEALTH_CHECK, firstStartStatus);
     }
 
     private TaskFailure exited(ContainerState state) {

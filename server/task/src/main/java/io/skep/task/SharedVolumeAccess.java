@@ -2,6 +2,7 @@ package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.transport.ManagerConnector;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.EngineException;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
@@ -88,18 +89,22 @@ final class SharedVolumeAccess implements AutoCloseable {
             long now = System.nanoTime();
             if (previous != null
                     && now - firstGrantNanos.getOrDefault(id, now) < SharedVolumeTerms.TAKEOVER_DELAY.toNanos()) {
-                throw TaskFailure.waiting("waits: " + previous + " has not confirmed that it stopped; its lease"
-                        + " expires within " + SharedVolumeTerms.TAKEOVER_DELAY.toSeconds() + " s");
+                throw TaskFailure.waiting(
+                        WaitingReason.SHARED_VOLUME_LEASE,
+                        "waits: " + previous + " has not confirmed that it stopped; its lease" + " expires within "
+                                + SharedVolumeTerms.TAKEOVER_DELAY.toSeconds() + " s");
             }
             fence.admit();
         } catch (IOException e) {
-            throw TaskFailure.waiting("waits: failed to acquire shared volume "
-                    + written.getFirst().getName() + ": " + e.getMessage());
+            throw TaskFailure.waiting(
+                    WaitingReason.SHARED_VOLUME_LEASE,
+                    "waits: failed to acquire shared volume "
+                            + written.getFirst().getName() + ": " + e.getMessage());
         } catch (EngineException e) {
             if (e.kind() != EngineException.Kind.UNAVAILABLE) {
                 throw e;
             }
-            throw TaskFailure.waiting("waits: " + e.text());
+            throw TaskFailure.waiting(WaitingReason.MOUNT_UNAVAILABLE, "waits: " + e.text());
         } finally {
             renewer.wake();
         }

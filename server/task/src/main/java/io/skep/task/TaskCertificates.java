@@ -1,6 +1,7 @@
 package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.certs.CredentialException;
 import io.skep.certs.x509.Certificates;
 import io.skep.common.Digests;
@@ -183,12 +184,14 @@ final class TaskCertificates {
         ProxyConfig current = config;
         if (!current.getSettings().getEnabled()) {
             throw TaskFailure.waiting(
+                    WaitingReason.CERTIFICATE,
                     "waits: its certificates come from the proxy, which is off; run \"skep proxy up\"");
         }
         if (entry.equals(CA_ENTRY)) {
             String root = current.getRootPem();
             if (root.isEmpty()) {
                 throw TaskFailure.waiting(
+                        WaitingReason.CERTIFICATE,
                         "waits: the cluster has no private CA; run \"skep proxy up --lan-domain DOMAIN\"");
             }
             return Map.of(
@@ -200,12 +203,14 @@ final class TaskCertificates {
         ServedCertificate served = current.getCertificatesList().stream()
                 .filter(each -> each.getNamesList().contains(entry))
                 .findFirst()
-                .orElseThrow(() ->
-                        TaskFailure.waiting("waits: " + entry + " has no certificate yet; see \"skep proxy status\""));
+                .orElseThrow(() -> TaskFailure.waiting(
+                        WaitingReason.CERTIFICATE,
+                        "waits: " + entry + " has no certificate yet; see \"skep proxy status\""));
         // Access control has checked only the names in the label.
         for (String name : validNames(served)) {
             if (!options(task).getTlsNamesList().contains(name)) {
                 throw TaskFailure.waiting(
+                        WaitingReason.CERTIFICATE,
                         "waits: the current key of " + entry + " is also valid for " + name + "; add that to the label "
                                 + SkepLabel.TLS_NAMES.key() + ", unless a certificate is being ordered");
             }

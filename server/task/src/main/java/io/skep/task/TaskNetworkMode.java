@@ -1,6 +1,7 @@
 package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
@@ -127,8 +128,10 @@ final class TaskNetworkMode {
     }
 
     private static TaskFailure waiting(Task task) {
-        return TaskFailure.waiting("waiting for service " + options(task).getNetworkService()
-                + " to start, whose network namespace it joins");
+        return TaskFailure.waiting(
+                WaitingReason.NETWORK_PROVIDER,
+                "waiting for service " + options(task).getNetworkService()
+                        + " to start, whose network namespace it joins");
     }
 
     private static boolean isRunning(@Nullable Container container) {

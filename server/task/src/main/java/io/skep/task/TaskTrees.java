@@ -1,6 +1,7 @@
 package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.common.files.FileTreeSource;
@@ -169,7 +170,8 @@ final class TaskTrees {
     private static TaskFailure failure(Shipment shipment, Throwable cause) {
         String files = "the files of " + shipment.point().getDestination();
         if (cause instanceof EngineException known && known.kind() == EngineException.Kind.UNAVAILABLE) {
-            return TaskFailure.waiting("waits: failed to download " + files + ": " + known.text());
+            return TaskFailure.waiting(
+                    WaitingReason.SHIPPED_FILES, "waits: failed to download " + files + ": " + known.text());
         }
         if (!(cause instanceof EngineException || cause instanceof IOException)) {
             LOG.error(

@@ -2,6 +2,7 @@ package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeClaims;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.EngineException;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
@@ -132,6 +133,9 @@ final class TaskVolumes {
         if (!claim.getReplicaId().equals(ReplicaData.idOf(volume))
                 || (volume != null && ReplicaData.includes(volume) && !ReplicaData.isMounted(volume))) {
             throw TaskFailure.waiting(
+                    claim.getReplicaId().isEmpty()
+                            ? WaitingReason.VOLUME_STILL_REPLICATED
+                            : WaitingReason.REPLICA_MOUNT,
                     claim.getReplicaId().isEmpty()
                             ? "volume " + claim.getName() + " is still replicated on this node"
                             : "waiting for this node to mount the replicated volume " + claim.getName());

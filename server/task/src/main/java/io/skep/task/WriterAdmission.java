@@ -1,6 +1,7 @@
 package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.VolumeWriters;
 import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.VolumeUsers;
@@ -57,7 +58,11 @@ final class WriterAdmission {
                 String conflict = conflict(container, mount, other);
                 if (conflict != null) {
                     leave(container);
-                    throw TaskFailure.waiting("waits: " + conflict);
+                    throw TaskFailure.waiting(
+                            isPredecessor(container, other)
+                                    ? WaitingReason.PREDECESSOR_WRITES
+                                    : WaitingReason.OTHER_WRITER,
+                            "waits: " + conflict);
                 }
             }
         }
@@ -149,9 +154,14 @@ final class WriterAdmission {
         if (!label(container, "service.id").equals(label(other, "service.id"))) {
             return "stop that container, or mount it read-only in the one that is not the server";
         }
-        return slot(container).equals(slot(other))
+        return isPredecessor(container, other)
                 ? VolumeWriters.AWAITS_PREDECESSOR
                 : "run one replica, or give each replica its own volume";
+    }
+
+    private static boolean isPredecessor(ContainerRecord container, ContainerRecord other) {
+        return label(container, "service.id").equals(label(other, "service.id"))
+                && slot(container).equals(slot(other));
     }
 
     /** A task is named SERVICE.SLOT.ID. */

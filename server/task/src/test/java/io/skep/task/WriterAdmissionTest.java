@@ -3,6 +3,7 @@ package io.skep.task;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.agent.exec.TaskFailure;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.VolumeWriters;
 import io.skep.common.label.SkepLabel;
 import io.skep.engine.record.ContainerRecord;
@@ -43,6 +44,7 @@ final class WriterAdmissionTest {
                         .setDestination("/data")
                         .setWritable(true));
         container.getStateBuilder().setStatus(status);
+        container.getConfigBuilder().putLabels(TaskContainer.LABEL + "task.name", "db." + name + ".id");
         containers.add(container);
         return container;
     }
@@ -53,8 +55,13 @@ final class WriterAdmissionTest {
     }
 
     private void assertWaits(ContainerRecord.Builder container, String reason) {
+        assertWaits(container, WaitingReason.OTHER_WRITER, reason);
+    }
+
+    private void assertWaits(ContainerRecord.Builder container, WaitingReason expected, String reason) {
         assertThatThrownBy(() -> admission.admit(container.build()))
-                .matches(failure -> failure instanceof TaskFailure known && known.isWaiting())
+                .matches(failure ->
+                        failure instanceof TaskFailure known && known.isWaiting() && known.waitingReason() == expected)
                 .hasMessageContaining(reason);
     }
 
@@ -91,6 +98,17 @@ final class WriterAdmissionTest {
             assertWaits(second, "container first writes to it");
         }
         admit(second);
+    }
+
+    @Test
+    void onlyATaskOfTheSameServiceAndSlotIsAPredecessor() throws Exception {
+        createFile("PG_VERSION");
+        container("1", ContainerStatus.RUNNING);
+        ContainerRecord.Builder next = container("1", ContainerStatus.CREATED).setId("next");
+        assertWaits(next, WaitingReason.PREDECESSOR_WRITES, "that task stops first, despite start-first");
+
+        next.getConfigBuilder().putLabels(TaskContainer.LABEL + "service.id", "other");
+        assertWaits(next, "stop that container");
     }
 
     @Test

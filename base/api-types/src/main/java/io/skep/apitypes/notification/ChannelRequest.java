@@ -28,12 +28,6 @@ public record ChannelRequest(
         List<String> to,
         @JsonName("CACert") String caCertificate,
         @Nullable Long delaySeconds) {
-    /**
-     * The options of a change.
-     *
-     * @param dryRun stores nothing
-     */
-    public record Query(boolean dryRun) {}
 
     /** Omits the credentials and the URL, which may be one. */
     @Override

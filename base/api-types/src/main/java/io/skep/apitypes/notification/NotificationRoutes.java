@@ -1,7 +1,9 @@
 package io.skep.apitypes.notification;
 
 import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.DryRunQuery;
 import io.skep.apitypes.None;
+import io.skep.apitypes.PutResult;
 import java.util.List;
 
 /** Notifications. {@code skep notify} manages the <a href="../guides/notifications.md">channels</a>. */
@@ -11,11 +13,11 @@ public final class NotificationRoutes {
             ApiRoute.of("GET", "/skep/notifications").returnsList(ChannelSummary.class);
 
     /** Adds a channel, or replaces all its settings. */
-    public static final ApiRoute<ChannelRequest.Query, ChannelRequest, ChannelChange> PUT = ApiRoute.of(
+    public static final ApiRoute<DryRunQuery, ChannelRequest, PutResult> PUT = ApiRoute.of(
                     "PUT", "/skep/notifications/{name}")
-            .withQuery(ChannelRequest.Query.class)
+            .withQuery(DryRunQuery.class)
             .takes(ChannelRequest.class)
-            .returns(ChannelChange.class);
+            .returns(PutResult.class);
 
     /** Removes a channel, with its credentials and undelivered messages. */
     public static final ApiRoute<None, None, None> REMOVE =

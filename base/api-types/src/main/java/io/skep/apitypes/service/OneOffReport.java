@@ -1,5 +1,6 @@
 package io.skep.apitypes.service;
 
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.apitypes.json.OmitEmpty;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param error why it cannot start, or was stopped
  * @param exitCode present once the command has exited
  * @param waiting what it has been waiting for
+ * @param waitingReason the same for programs
  */
 public record OneOffReport(
         String taskId,
@@ -19,4 +21,5 @@ public record OneOffReport(
         @OmitEmpty String containerId,
         @OmitEmpty String error,
         @Nullable Integer exitCode,
-        @OmitEmpty String waiting) {}
+        @OmitEmpty String waiting,
+        @Nullable WaitingReason waitingReason) {}

@@ -1,5 +1,6 @@
 package io.skep.cli.command;
 
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.certs.CredentialException;
 import io.skep.common.JsonView;
 import io.skep.http.JsonText;
@@ -88,7 +89,8 @@ public record CommandContext(
 
     /** Prints maps, lists or a {@link JsonView} as one line of JSON. */
     public void printJson(Object document) {
-        out.println(JsonText.compactWithoutNulls(document instanceof JsonView view ? view.fields() : document));
+        out.println(
+                JsonText.compactWithoutNulls(document instanceof JsonView view ? JsonEncoder.tree(view) : document));
     }
 
     /** Returns a context that prints everything on standard error, to keep progress out of JSON output. */

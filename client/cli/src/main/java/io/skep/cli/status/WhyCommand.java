@@ -98,22 +98,6 @@ public final class WhyCommand implements Callable<Integer> {
         }
     }
 
-    public static void print(JsonView response, PrintWriter out) {
-        try {
-            print(StatusRoutes.WHY.response().read(response), out);
-        } catch (IOException e) {
-            throw new java.io.UncheckedIOException(e);
-        }
-    }
-
-    public static void printHints(JsonView object, PrintWriter out) {
-        printHints(
-                object.list("Hints").stream()
-                        .map(hint -> new Hint(hint.text("Text"), hint.text("Command")))
-                        .toList(),
-                out);
-    }
-
     public static void printHints(List<Hint> hints, PrintWriter out) {
         for (Hint hint : hints) {
             out.println("  > " + printable(UserErrorText.clean(hint.text())));

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class ReplicationFindingsTest {
     @ParameterizedTest
-    @CsvSource({"false, OK", "true, WARN"})
+    @CsvSource({"false, NOTICE", "true, WARNING"})
     void warnsOnlyOnAHostWithAReplica(boolean hasReplicas, Severity level) {
         List<Finding> findings =
                 ReplicationFindings.of(new ReplicationFacts(List.of(Drawback.NO_MODULE, Drawback.WIFI), hasReplicas));

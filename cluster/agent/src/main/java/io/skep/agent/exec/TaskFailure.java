@@ -1,5 +1,7 @@
 package io.skep.agent.exec;
 
+import io.skep.apitypes.finding.WaitingReason;
+
 /** The failure of a task operation. The message is shown to users. */
 public final class TaskFailure extends Exception {
     private enum Kind {
@@ -11,9 +13,15 @@ public final class TaskFailure extends Exception {
     }
 
     private final Kind kind;
+    private final WaitingReason waitingReason;
 
     private TaskFailure(String message, Kind kind) {
+        this(message, kind, WaitingReason.UNKNOWN);
+    }
+
+    private TaskFailure(String message, Kind kind, WaitingReason waitingReason) {
         super(message);
+        this.waitingReason = waitingReason;
         this.kind = kind;
     }
 
@@ -28,8 +36,8 @@ public final class TaskFailure extends Exception {
     }
 
     /** Like {@link #temporary}, but may need an operator's help, so it is shown in the task status. */
-    public static TaskFailure waiting(String message) {
-        return new TaskFailure(message, Kind.WAITING);
+    public static TaskFailure waiting(WaitingReason reason, String message) {
+        return new TaskFailure(message, Kind.WAITING, reason);
     }
 
     /**
@@ -71,6 +79,11 @@ public final class TaskFailure extends Exception {
 
     public boolean isHostShutdown() {
         return kind == Kind.HOST_SHUTDOWN;
+    }
+
+    /** Returns the code of a failure that {@link #isWaiting}. */
+    public WaitingReason waitingReason() {
+        return waitingReason;
     }
 
     public boolean isWaiting() {

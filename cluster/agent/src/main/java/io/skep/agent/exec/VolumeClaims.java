@@ -1,5 +1,6 @@
 package io.skep.agent.exec;
 
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeRecord;
@@ -30,16 +31,20 @@ public final class VolumeClaims {
     public static void require(VolumeClaim claim, boolean exists, long generation) throws TaskFailure {
         String name = claim.getName();
         if (!exists && claim.getData() != VolumeRecord.Data.NEW) {
-            throw TaskFailure.waiting("pinned volume " + name + " is missing on this node; put it back, restore a"
-                    + " backup, or start empty with \"skep volume release " + name + "\"");
+            throw TaskFailure.waiting(
+                    WaitingReason.VOLUME_MISSING,
+                    "pinned volume " + name + " is missing on this node; put it back, restore a"
+                            + " backup, or start empty with \"skep volume release " + name + "\"");
         }
         if (exists
                 && generation != 0
                 && generation != claim.getGeneration()
                 && claim.getData() != VolumeRecord.Data.ADOPTED) {
-            throw TaskFailure.waiting("this node has generation " + generation + " of volume " + name
-                    + ", and the task needs generation " + claim.getGeneration() + "; use this copy with"
-                    + " \"skep volume adopt " + name + " --node NODE\", or restore a backup");
+            throw TaskFailure.waiting(
+                    WaitingReason.VOLUME_GENERATION,
+                    "this node has generation " + generation + " of volume " + name
+                            + ", and the task needs generation " + claim.getGeneration() + "; use this copy with"
+                            + " \"skep volume adopt " + name + " --node NODE\", or restore a backup");
         }
     }
 }

@@ -5,9 +5,12 @@ import io.skep.agent.exec.RuntimeOutage;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.TaskOperation;
+import io.skep.apitypes.finding.WaitingReason;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
+import io.skep.wire.TaskWaitCode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionException;
@@ -391,7 +394,7 @@ final class ManagedTask {
             } else if (reason instanceof TaskFailure task && task.isCompleted()) {
                 transitionTo(TaskState.COMPLETE, String.valueOf(reason.getMessage()));
             } else if (reason instanceof TaskFailure task && task.isWaiting()) {
-                reportBlocked(String.valueOf(reason.getMessage()));
+                reportBlocked(task.waitingReason(), String.valueOf(reason.getMessage()));
                 retryAfter(RETRY);
             } else if (reason instanceof TaskFailure task && task.isTemporary()) {
                 LOG.info("agent: temporary task failure, retrying task.id={}: {}", id(), reason.getMessage());
@@ -443,10 +446,15 @@ final class ManagedTask {
     }
 
     /** Reports why the task is blocked, once per reason. */
-    private void reportBlocked(String reason) {
+    private void reportBlocked(WaitingReason code, String reason) {
         if (!reason.equals(status.getErr())) {
             LOG.warn("agent: task is blocked task.id={}: {}", id(), reason);
-            status = status.toBuilder().setErr(reason).build();
+            status = status.toBuilder()
+                    .setErr(reason)
+                    .setWaitCode(TaskWaitCode.newBuilder()
+                            .setReason(JsonEnums.name(code))
+                            .setErrHash(reason.hashCode()))
+                    .build();
             statusUnsaved = true;
         }
     }
@@ -475,6 +483,7 @@ final class ManagedTask {
         }
         Instant now = manager.clock().instant();
         next.setState(state)
+                .clearWaitCode()
                 .setTimestamp(
                         Timestamp.newBuilder().setSeconds(now.getEpochSecond()).setNanos(now.getNano()))
                 .clearAppliedBy()

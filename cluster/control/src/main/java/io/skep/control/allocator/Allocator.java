@@ -1,6 +1,8 @@
 package io.skep.control.allocator;
 
 import com.google.protobuf.Message;
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.Subnet;
 import io.skep.control.alias.ServiceAliases;
 import io.skep.control.model.Lookups;
@@ -8,6 +10,7 @@ import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -487,13 +490,7 @@ public final class Allocator implements Loop {
         } catch (AllocationException e) {
             waitingTasks.add(id);
             if (!task.getStatus().getErr().equals(e.text())) {
-                transaction.put(
-                        Kind.TASK,
-                        task.toBuilder()
-                                .setStatus(task.getStatus().toBuilder()
-                                        .setTimestamp(ProtoTimes.timestamp(now))
-                                        .setErr(e.text()))
-                                .build());
+                transaction.put(Kind.TASK, TaskWaits.with(task, new TaskWait(e.reason(), e.text()), now));
             }
             return;
         }
@@ -522,6 +519,7 @@ public final class Allocator implements Loop {
             }
             if (!TaskStates.isStopped(state, holder)) {
                 throw new AllocationException(
+                        WaitingReason.FIXED_ADDRESS,
                         "waiting for the previous task with address " + fixed.getAddress() + " to stop");
             }
             Task.Builder stripped = holder.toBuilder();

@@ -1,7 +1,9 @@
 package io.skep.control.bind;
 
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.control.orchestrator.TaskReplacer;
 import io.skep.control.volume.UnusedPins;
 import io.skep.store.ClusterState;
@@ -159,7 +161,7 @@ public final class BindLocator implements Loop {
         return task != null
                 && TaskStates.isDesired(task)
                 && task.getStatus().getState() == TaskState.PENDING
-                && task.getStatus().getErr().startsWith(BindPlacement.SUBJECT);
+                && TaskWaits.waitsFor(task, WaitingReason.BIND_SOURCE);
     }
 
     /** Replaces a task that never had a container, and leaves no trace of it in the history or in new volumes. */

@@ -1,5 +1,7 @@
 package io.skep.control.bind;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Constraints;
@@ -8,7 +10,6 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeObstacle;
-import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -40,8 +41,7 @@ import org.jspecify.annotations.Nullable;
  * the other nodes do not count for them.
  */
 public final class BindPlacement {
-    /** The prefix of every reason. */
-    static final String SUBJECT = "bind source ";
+    private static final String SUBJECT = "bind source ";
 
     private final ClusterState state;
     private final Task task;
@@ -214,10 +214,11 @@ public final class BindPlacement {
                     .toList();
             if (!creators.isEmpty() && !isPinned(path) && creators.stream().noneMatch(same(node))) {
                 return new VolumeObstacle(
+                        WaitingReason.BIND_SOURCE,
                         SUBJECT + path + " was created on node " + names(creators) + ", which cannot run this task now",
                         List.of(
-                                new Choice("make that node available", ""),
-                                new Choice("copy the data to another node and constrain the service to it", "")));
+                                new Hint("make that node available", ""),
+                                new Hint("copy the data to another node and constrain the service to it", "")));
             }
         }
         return null;
@@ -243,9 +244,10 @@ public final class BindPlacement {
             String reason = whyNotCreated(node, path);
             if (reason != null) {
                 return new VolumeObstacle(
+                        WaitingReason.BIND_SOURCE,
                         SUBJECT + path + " does not exist on any node that can run this task, and is not created,"
                                 + " because " + reason,
-                        List.of(new Choice("put it on such a node; the task then starts within a minute", "")));
+                        List.of(new Hint("put it on such a node; the task then starts within a minute", "")));
             }
         }
         return null;

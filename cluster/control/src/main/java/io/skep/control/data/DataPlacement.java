@@ -1,5 +1,7 @@
 package io.skep.control.data;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.bind.BindSources;
@@ -8,7 +10,6 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeObstacle;
-import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataUse;
 import io.skep.wire.Node;
@@ -178,23 +179,24 @@ public final class DataPlacement {
         String unavailability = unavailability(state, use);
         if (!location.resumed()) {
             return new VolumeObstacle(
+                    WaitingReason.DATA_NODE,
                     cause + (unavailability == null ? "is still stopping the previous task" : unavailability),
                     List.of());
         }
         Node node = state.nodes().get(use.getNodeId());
-        Choice first;
+        Hint first;
         if (node == null) {
             first = DataRecords.isHostPath(location.source())
-                    ? new Choice("join that host again or copy the data to a node, before the next command", "")
-                    : new Choice(
+                    ? new Hint("join that host again or copy the data to a node, before the next command", "")
+                    : new Hint(
                             "join that host again and use its copy",
                             "skep volume adopt " + location.source() + " --node NODE");
         } else if (node.getStatus().getState() != NodeStatus.State.READY) {
-            first = new Choice("wait for the node", "");
+            first = new Hint("wait for the node", "");
         } else if (unavailability != null) {
-            first = new Choice("activate the node", "skep node resume " + ShellWords.quote(name));
+            first = new Hint("activate the node", "skep node resume " + ShellWords.quote(name));
         } else {
-            first = new Choice("free CPU or memory there, and check the task's ports and other mounts", "");
+            first = new Hint("free CPU or memory there, and check the task's ports and other mounts", "");
         }
         // One command names all that ties the task to this node.
         String sources = locations.stream()
@@ -205,7 +207,8 @@ public final class DataPlacement {
                 .distinct()
                 .collect(Collectors.joining(" "));
         return new VolumeObstacle(
+                WaitingReason.DATA_NODE,
                 cause + (unavailability == null ? "cannot run this task" : unavailability),
-                List.of(first, new Choice("start without that data", "skep volume release " + sources)));
+                List.of(first, new Hint("start without that data", "skep volume release " + sources)));
     }
 }

@@ -1,5 +1,7 @@
 package io.skep.control.dependency;
 
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
@@ -36,8 +38,11 @@ public record Dependency(String service, Condition condition, boolean required) 
     }
 
     /** Returns the status of a task that waits for this dependency. It reveals nothing about the other service. */
-    public String waitingText() {
-        return "waiting for service " + service + " to " + condition.verb;
+    public TaskWait asWait() {
+        return new TaskWait(
+                WaitingReason.DEPENDENCY,
+                service + ":" + condition.name().toLowerCase(Locale.ROOT),
+                "waiting for service " + service + " to " + condition.verb);
     }
 
     /** Returns the dependencies in effect. A label that an earlier release stored is not in effect. */

@@ -1,11 +1,13 @@
 package io.skep.control.dependency;
 
-import io.skep.common.TaskErrors;
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.Dependency.Condition;
 import io.skep.control.job.EarlierStart;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.store.ClusterState;
 import io.skep.wire.JobRun;
 import io.skep.wire.Service;
@@ -40,10 +42,12 @@ public final class DependencyCheck {
             return dependency.required() && !inherited;
         }
 
-        public String text() {
+        public TaskWait asWait() {
             return inherited
-                    ? "waiting for the dependencies of service " + dependency.service()
-                    : dependency.waitingText();
+                    ? new TaskWait(
+                            WaitingReason.INHERITED_DEPENDENCY,
+                            "waiting for the dependencies of service " + dependency.service())
+                    : dependency.asWait();
         }
     }
 
@@ -144,7 +148,7 @@ public final class DependencyCheck {
         return task.getStatus().getState() == TaskState.RUNNING
                 || (condition == Condition.SERVICE_STARTED
                         && task.getStatus().getState() == TaskState.STARTING
-                        && (error.startsWith(TaskErrors.NOT_HEALTHY_YET)
+                        && (TaskWaits.waitsFor(task, WaitingReason.HEALTH_CHECK)
                                 || (error.isEmpty()
                                         && !test.isEmpty()
                                         && !test.getFirst().equals("NONE"))));

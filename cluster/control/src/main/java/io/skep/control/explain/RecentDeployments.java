@@ -74,6 +74,7 @@ public final class RecentDeployments {
     private Optional<Finding> find(String stack) {
         StackHistory history = new StackHistory(state, stack);
         List<StackUpdate> recent = history.entries().stream()
+                .filter(update -> !StackUpdates.isEdit(update) && !(StackUpdates.isDirect(update) && update.getFirst()))
                 .filter(update -> (update.getAppliedCount() > 0 || StackHistory.tookEffect(update))
                         && visible.stackUpdates().get(update.getId()) != null
                         && (!update.hasFinishedAt() || isRecent(update)))

@@ -30,8 +30,13 @@ public final class StackUpdateFindings {
     public static List<Finding> of(ClusterState state, Instant now) {
         Map<String, StackUpdate> latest = new TreeMap<>();
         for (StackUpdate update : state.stackUpdates().values()) {
-            latest.merge(
-                    update.getStack(), update, BinaryOperator.maxBy(Comparator.comparingLong(StackUpdate::getNumber)));
+            // A scale would otherwise hide the notice of a failed update.
+            if (!StackUpdates.isEdit(update)) {
+                latest.merge(
+                        update.getStack(),
+                        update,
+                        BinaryOperator.maxBy(Comparator.comparingLong(StackUpdate::getNumber)));
+            }
         }
         return latest.values().stream()
                 .map(update -> of(state, update, now))

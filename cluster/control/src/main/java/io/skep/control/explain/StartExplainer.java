@@ -3,16 +3,18 @@ package io.skep.control.explain;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.EditDistance;
 import io.skep.common.HumanDuration;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
-import io.skep.control.dependency.DependencyCheck.Obstacle;
 import io.skep.control.dependency.DependencyGraph;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.control.orchestrator.StartOrder;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -37,25 +39,25 @@ final class StartExplainer {
     /** Returns which dependency a held task waits for, or null if it waits for none. */
     @Nullable
     Finding pending(Service service, Task task) {
-        String status = task.getStatus().getErr();
-        if (status.isEmpty()) {
+        TaskWait wait = TaskWaits.of(task.getStatus());
+        if (wait.isEmpty()) {
             return null;
         }
         // Only the leader knows which nodes have confirmed their tasks, so its reason decides.
         DependencyCheck trusting = new DependencyCheck(state, _ -> true);
         for (Dependency dependency : Dependency.of(service)) {
-            if (status.equals(dependency.waitingText())) {
+            if (wait.reason() == WaitingReason.DEPENDENCY
+                    && wait.subject().equals(dependency.asWait().subject())) {
                 return unmet(service, dependency, trusting);
             }
-            if (status.equals(new Obstacle(dependency, true).text())) {
-                return Finding.of(FindingCode.TASK_WAITING, "pending: " + status + ", which has completed" + bound());
-            }
         }
-        return Finding.of(FindingCode.TASK_WAITING, "pending: " + status);
+        boolean inherited = wait.reason() == WaitingReason.INHERITED_DEPENDENCY;
+        return Finding.waiting(
+                wait.reason(), "pending: " + wait.text() + (inherited ? ", which has completed" + bound() : ""));
     }
 
     private Finding unmet(Service service, Dependency dependency, DependencyCheck trusting) {
-        String text = "pending: " + dependency.waitingText() + (dependency.required() ? "" : bound());
+        String text = "pending: " + dependency.asWait().text() + (dependency.required() ? "" : bound());
         Hint remove = new Hint(
                 "start it without its dependencies",
                 "skep service update --label-rm " + SkepLabel.DEPENDS_ON.key() + " "
@@ -70,17 +72,18 @@ final class StartExplainer {
             String nearest = names.isEmpty()
                     ? ""
                     : " (the nearest is " + EditDistance.closest(dependency.service(), names.stream()) + ")";
-            return Finding.of(
-                    FindingCode.TASK_WAITING,
+            return Finding.waiting(
+                    WaitingReason.DEPENDENCY,
                     text + ": no such service",
                     new Hint("create it, or correct the label; it takes full names, as in STACK_SERVICE" + nearest, ""),
                     remove);
         }
         if (trusting.isUp(other, dependency.condition())) {
-            return Finding.of(FindingCode.TASK_WAITING, text + ": its node has not confirmed yet that it still runs");
+            return Finding.waiting(
+                    WaitingReason.DEPENDENCY, text + ": its node has not confirmed yet that it still runs");
         }
-        return Finding.of(
-                FindingCode.TASK_WAITING,
+        return Finding.waiting(
+                WaitingReason.DEPENDENCY,
                 text + cause(other, dependency),
                 new Hint("check that service", "skep why " + DisplayFormat.serviceName(other)),
                 remove);

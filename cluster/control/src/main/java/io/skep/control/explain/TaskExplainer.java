@@ -3,6 +3,8 @@ package io.skep.control.explain;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.ByteSizes;
 import io.skep.common.HumanDuration;
 import io.skep.common.ShellWords;
@@ -14,6 +16,7 @@ import io.skep.control.model.NetworkModes;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.SlotKey;
 import io.skep.control.orchestrator.Slots;
@@ -165,16 +168,15 @@ final class TaskExplainer {
                     isRunning(task) ? moved : moved + "; the new task " + doing,
                     localVolumeHints(task, before));
         }
-        return Finding.of(progressCode(task), doing);
+        TaskWait wait = TaskWaits.of(task.getStatus());
+        return wait.isEmpty() ? Finding.of(progressCode(task), doing) : Finding.waiting(wait.reason(), doing);
     }
 
     private static FindingCode progressCode(Task task) {
         if (task.getStatus().getState() == TaskState.RUNNING) {
             return FindingCode.TASK_RUNNING;
         }
-        if (!task.getStatus().getErr().isEmpty()) {
-            return FindingCode.TASK_WAITING;
-        }
+
         return task.getDesiredState() == TaskState.READY ? FindingCode.TASK_START_DELAYED : FindingCode.TASK_STARTING;
     }
 
@@ -208,9 +210,9 @@ final class TaskExplainer {
                             + " (restart delay)";
         }
         String age = age(task);
-        String obstacle = task.getStatus().getErr();
-        if (!obstacle.isEmpty() && task.getStatus().getStateValue() < TaskState.RUNNING_VALUE) {
-            return "has been on " + node + " for " + age + " and " + waitingPrefix(obstacle) + obstacle;
+        TaskWait wait = TaskWaits.of(task.getStatus());
+        if (!wait.isEmpty()) {
+            return "has been on " + node + " for " + age + " and " + wait.asClause();
         }
         return switch (task.getStatus().getState()) {
             case ASSIGNED, ACCEPTED ->
@@ -224,22 +226,14 @@ final class TaskExplainer {
         };
     }
 
-    /** Some status errors already say that the task is waiting; older nodes start them with "waits". */
-    private static String waitingPrefix(String error) {
-        if (error.startsWith("waits")) {
-            return "";
-        }
-        return error.startsWith("waiting") ? "is " : "is waiting: ";
-    }
-
     // ---- tasks without a node
 
     private Finding explainPending(Task task, @Nullable Task before) {
         if (task.getStatus().getState() != TaskState.PENDING) {
-            String error = task.getStatus().getErr();
-            return Finding.of(
-                    FindingCode.TASK_WAITING,
-                    "pending: waiting for network allocation" + (error.isEmpty() ? "" : ": " + error));
+            TaskWait wait = TaskWaits.of(task.getStatus());
+            return Finding.waiting(
+                    wait.reason() == WaitingReason.UNKNOWN ? WaitingReason.NETWORK_ALLOCATION : wait.reason(),
+                    "pending: waiting for network allocation" + (wait.isEmpty() ? "" : ": " + wait.text()));
         }
         VolumeObstacle obstacle = NetworkModes.sharesNamespace(state, task)
                         && VolumePlacement.of(state, task).obstacle() == null
@@ -249,12 +243,7 @@ final class TaskExplainer {
             obstacle = scheduler.bindObstacle(state, networkGroups, task);
         }
         if (obstacle != null) {
-            return Finding.of(
-                    FindingCode.TASK_WAITING,
-                    "pending: " + obstacle.cause(),
-                    obstacle.choices().stream()
-                            .map(choice -> new Hint(choice.text(), choice.command()))
-                            .toArray(Hint[]::new));
+            return VolumeExplainer.diagnosis(obstacle);
         }
         Finding byVolume = new VolumeExplainer(state, visible, scheduler).pending(task);
         if (byVolume != null) {
@@ -302,9 +291,9 @@ final class TaskExplainer {
                         "pending: about to be scheduled; " + (first.isEmpty() ? "a node" : first) + " can run it");
             }
             return turnedDown.isEmpty()
-                    ? Finding.of(FindingCode.TASK_WAITING, "pending: no nodes to schedule it on")
-                    : Finding.of(
-                                    FindingCode.TASK_WAITING,
+                    ? Finding.waiting(WaitingReason.NO_SUITABLE_NODE, "pending: no nodes to schedule it on")
+                    : Finding.waiting(
+                                    WaitingReason.NO_SUITABLE_NODE,
                                     "pending: no suitable node",
                                     hints(turnedDown, filters, task, explainer))
                             .withRejections(FindingCollector.groupByReasons(names));

@@ -120,13 +120,8 @@ final class VolumeExplainer {
         return exclusion == null ? null : diagnosis(exclusion);
     }
 
-    private static Finding diagnosis(VolumeObstacle obstacle) {
-        return Finding.of(
-                FindingCode.TASK_WAITING,
-                "pending: " + obstacle.cause(),
-                obstacle.choices().stream()
-                        .map(choice -> new Hint(choice.text(), choice.command()))
-                        .toList());
+    static Finding diagnosis(VolumeObstacle obstacle) {
+        return Finding.waiting(obstacle.reason(), "pending: " + obstacle.cause(), obstacle.choices());
     }
 
     /** Adds the volumes and host paths of a service that wait for an administrator's choice while its tasks run. */

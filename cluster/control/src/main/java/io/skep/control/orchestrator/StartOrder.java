@@ -1,14 +1,16 @@
 package io.skep.control.orchestrator;
 
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyCheck.Obstacle;
 import io.skep.control.dependency.DependencyStartup;
 import io.skep.control.model.Loop;
-import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -141,8 +143,8 @@ public final class StartOrder implements Loop {
             }
             return usable;
         });
-        String reason = StackUpdates.holdsTasks(state, service)
-                ? "waiting for a safe update to copy or restore the data"
+        TaskWait reason = StackUpdates.holdsTasks(state, service)
+                ? new TaskWait(WaitingReason.SAFE_UPDATE, "waiting for a safe update to copy or restore the data")
                 : reasonToWait(service, dependencies.obstacle(service), now);
         waiting.put(service.getId(), dependencies.consulted());
         for (String consulted : dependencies.consulted()) {
@@ -162,28 +164,29 @@ public final class StartOrder implements Loop {
         }
     }
 
-    /** Returns the status of the service's tasks while they must wait, or the empty string. */
-    private String reasonToWait(Service service, @Nullable Obstacle obstacle, Instant now) {
+    /** Returns the status of the service's tasks while they must wait, or {@link TaskWait#NONE}. */
+    private TaskWait reasonToWait(Service service, @Nullable Obstacle obstacle, Instant now) {
         if (obstacle == null) {
             optionalUntil.remove(service.getId());
-            return "";
+            return TaskWait.NONE;
         }
         if (!obstacle.required()) {
             Instant until = optionalUntil.computeIfAbsent(service.getId(), _ -> now.plus(OPTIONAL_WAIT));
             if (!until.isAfter(now)) {
-                return "";
+                return TaskWait.NONE;
             }
             rechecks.putIfEarlier(service.getId(), until);
         }
-        return obstacle.text();
+        return obstacle.asWait();
     }
 
-    private static void holdOrRelease(Transaction transaction, Instant now, Task task, String reason, boolean ordered) {
+    private static void holdOrRelease(
+            Transaction transaction, Instant now, Task task, TaskWait reason, boolean ordered) {
         boolean held = !reason.isEmpty() || (ordered && task.getDesiredState() == TaskState.READY);
-        if (held != task.getHeld() || (held && !reason.equals(task.getStatus().getErr()))) {
-            Task.Builder changed = task.toBuilder().setHeld(held);
-            changed.getStatusBuilder().setTimestamp(ProtoTimes.timestamp(now)).setErr(reason);
-            transaction.put(Kind.TASK, changed.build());
+        if (held != task.getHeld()
+                || (held && !reason.text().equals(task.getStatus().getErr()))) {
+            transaction.put(
+                    Kind.TASK, TaskWaits.with(task.toBuilder().setHeld(held).build(), reason, now));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.scheduler;
 
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.bind.BindPlacement.Selection;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
@@ -54,7 +55,9 @@ final class NearPlacement {
             return new Selection(
                     _ -> false,
                     new VolumeObstacle(
-                            "waiting for the previous task to stop, to run near the same services", List.of()));
+                            WaitingReason.PREVIOUS_TASK,
+                            "waiting for the previous task to stop, to run near the same services",
+                            List.of()));
         }
         String anchor = NearGroups.anchorName(own);
         String stack = StackUpdates.stackOf(own);

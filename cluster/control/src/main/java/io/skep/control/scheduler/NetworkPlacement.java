@@ -1,5 +1,7 @@
 package io.skep.control.scheduler;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.isolation.StackIsolation;
@@ -7,7 +9,6 @@ import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeObstacle;
-import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -27,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class NetworkPlacement {
     private static final VolumeObstacle NO_ISOLATION = new VolumeObstacle(
+            WaitingReason.ISOLATION,
             "waiting for a node that can isolate the task during its stack's safe update",
-            List.of(new Choice("install the current Skep on a node that can run it", "")));
+            List.of(new Hint("install the current Skep on a node that can run it", "")));
 
     private final ClusterState state;
     private final Task task;
@@ -86,10 +88,10 @@ final class NetworkPlacement {
         if (provider == null) {
             return waiting(
                     "no such service",
-                    new Choice("create it", ""),
-                    new Choice("correct the label " + SkepLabel.NETWORK_MODE.key() + ", which takes a full name", ""));
+                    new Hint("create it", ""),
+                    new Hint("correct the label " + SkepLabel.NETWORK_MODE.key() + ", which takes a full name", ""));
         }
-        Choice check = new Choice("check that service", "skep why " + providerName());
+        Hint check = new Hint("check that service", "skep why " + providerName());
         if (paired != null) {
             return volumeElsewhere();
         } else if (!provider.getSpec().hasGlobal() && task.getNodeId().isEmpty()) {
@@ -113,7 +115,7 @@ final class NetworkPlacement {
                 return waiting(
                         "its task is on node " + node + ", but volume " + volume.getName() + " is pinned to node "
                                 + nodeName(volume.getNodeId()),
-                        new Choice(
+                        new Hint(
                                 "move the volume",
                                 "skep volume move " + volume.getName() + " --to " + ShellWords.quote(node)));
             }
@@ -125,8 +127,9 @@ final class NetworkPlacement {
         boolean pins = volumes.volumes().stream().anyMatch(volume -> volume.getKind() == VolumeRecord.Kind.PINNED);
         return pins && fit.best() >= 0 && fit.best() < companions.size()
                 ? new VolumeObstacle(
+                        WaitingReason.COMPANION_CONFLICT,
                         "no node can run this task together with " + companionNames(),
-                        List.of(new Choice("check their constraints, reservations and pinned volumes", "")))
+                        List.of(new Hint("check their constraints, reservations and pinned volumes", "")))
                 : null;
     }
 
@@ -134,8 +137,8 @@ final class NetworkPlacement {
     VolumeObstacle nodeRejected(String reason) {
         return waiting(
                 "its task is on node " + nodeName(nodeId()) + ", which cannot run this task (" + reason + ")",
-                new Choice("change this service or the node", ""),
-                new Choice(
+                new Hint("change this service or the node", ""),
+                new Hint(
                         "place that service again, if it keeps no data on its node", "skep restart " + providerName()));
     }
 
@@ -150,7 +153,10 @@ final class NetworkPlacement {
         }
         return companions.isEmpty() || fit.count(nodeId) == companions.size() || fit.count(nodeId) >= fit.best()
                 ? null
-                : new VolumeObstacle("waiting for a node that can also run " + companionNames(), List.of());
+                : new VolumeObstacle(
+                        WaitingReason.COMPANION_NODE,
+                        "waiting for a node that can also run " + companionNames(),
+                        List.of());
     }
 
     /** Returns the task with {@code network_task_id} set to its provider's task on a node, if there is one. */
@@ -165,8 +171,9 @@ final class NetworkPlacement {
         return paired != null || provider == null ? paired : NetworkModes.liveTaskOn(state, provider, nodeId);
     }
 
-    private VolumeObstacle waiting(String cause, Choice... choices) {
+    private VolumeObstacle waiting(String cause, Hint... choices) {
         return new VolumeObstacle(
+                WaitingReason.NETWORK_PROVIDER,
                 "waiting for service " + providerName() + ", whose network namespace it joins: " + cause,
                 List.of(choices));
     }

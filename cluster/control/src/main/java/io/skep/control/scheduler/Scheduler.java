@@ -1,5 +1,7 @@
 package io.skep.control.scheduler;
 
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.bind.BindPlacement;
 import io.skep.control.bind.BindSources;
 import io.skep.control.data.DataPlacement;
@@ -11,6 +13,7 @@ import io.skep.control.model.NetworkModes;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
@@ -516,24 +519,24 @@ public final class Scheduler implements Loop {
         NodeLoad load = loads.get(task.getNodeId());
         if (load == null || load.node() == null) {
             // The removal of the node also terminates its tasks.
-            explain(transaction, now, task, "");
+            explain(transaction, now, task, TaskWait.NONE);
             return;
         }
         ClusterState state = transaction.state();
         PlacementRules rules = PlacementRules.of(state, new NetworkGroups(state), VolumePlacement.of(state, task));
         VolumeObstacle obstacle = obstacle(rules);
         if (obstacle != null) {
-            explain(transaction, now, task, obstacle.message());
+            explain(transaction, now, task, obstacle.asWait());
             return;
         }
         NodeFilter reason = lastFilters.of(task).rejection(load, countOn(load, task));
         if (reason != null) {
-            explain(transaction, now, task, reason.explain(1));
+            explain(transaction, now, task, new TaskWait(WaitingReason.NO_SUITABLE_NODE, reason.explain(1)));
             return;
         }
         VolumeObstacle byBinds = select(state, rules).obstacle();
         if (byBinds != null) {
-            explain(transaction, now, task, byBinds.message());
+            explain(transaction, now, task, byBinds.asWait());
             return;
         }
         assign(transaction, rules.claim(transaction, load.nodeId()), load, status(TaskState.ASSIGNED, CONFIRMED, now));
@@ -716,9 +719,9 @@ public final class Scheduler implements Loop {
                     ? new BindPlacement.Selection(_ -> false, obstacle)
                     : select(transaction.state(), rules);
             obstacle = binds.obstacle();
-            String why;
+            TaskWait why;
             if (obstacle != null) {
-                why = obstacle.message();
+                why = obstacle.asWait();
             } else if (!rules.network().nodeId().isEmpty()) {
                 why = placeWithProvider(transaction, now, rules);
             } else {
@@ -734,29 +737,29 @@ public final class Scheduler implements Loop {
     }
 
     /** Returns why the task stays pending, or null if it was assigned. */
-    private @Nullable String placeWithProvider(Transaction transaction, Instant now, PlacementRules rules) {
+    private @Nullable TaskWait placeWithProvider(Transaction transaction, Instant now, PlacementRules rules) {
         VolumeObstacle exclusion = rules.volumes().exclusion(rules.network().nodeId());
         NodeLoad load = loads.get(rules.network().nodeId());
         if (exclusion != null || load == null) {
-            return exclusion == null ? "" : exclusion.message();
+            return exclusion == null ? TaskWait.NONE : exclusion.asWait();
         }
         assign(transaction, rules.claim(transaction, load.nodeId()), load, status(TaskState.ASSIGNED, ASSIGNED, now));
         return null;
     }
 
     /** Returns why the task stays pending, or null if it was assigned. */
-    private @Nullable String placeOnOwner(Transaction transaction, Instant now, PlacementRules rules) {
+    private @Nullable TaskWait placeOnOwner(Transaction transaction, Instant now, PlacementRules rules) {
         NodeLoad load = Objects.requireNonNull(loads.get(rules.volumes().ownerId()));
         NodeFilter reason = rejection(rules.task(), load, rules.volumes().staysOnDrainedOwner());
         if (reason != null) {
-            return rules.volumes().ownerRejected(reason.explain(1)).message();
+            return rules.volumes().ownerRejected(reason.explain(1)).asWait();
         }
         assign(transaction, rules.claim(transaction, load.nodeId()), load, status(TaskState.ASSIGNED, ASSIGNED, now));
         return null;
     }
 
     /** Returns why the task stays pending, or null if it was assigned. */
-    private @Nullable String placeOnAnyNode(
+    private @Nullable TaskWait placeOnAnyNode(
             Transaction transaction,
             Instant now,
             PlacementRules rules,
@@ -768,7 +771,7 @@ public final class Scheduler implements Loop {
             return noSuitableNode(known);
         }
         GroupPlacement placement = beginPlacement(filters, counts, rules.task(), now);
-        String excluded = null;
+        TaskWait excluded = null;
         NodeLoad load = placement.takeBestNode();
         while (load != null) {
             VolumeObstacle exclusion = rules.exclusion(load.nodeId());
@@ -781,8 +784,8 @@ public final class Scheduler implements Loop {
                 break;
             }
             // Pick the same reason at every attempt, regardless of node ranks, so that the status is not rewritten.
-            String why = exclusion == null ? excluded : exclusion.message();
-            excluded = excluded == null || (why != null && why.compareTo(excluded) < 0) ? why : excluded;
+            TaskWait why = exclusion == null ? excluded : exclusion.asWait();
+            excluded = excluded == null || (why != null && why.text().compareTo(excluded.text()) < 0) ? why : excluded;
             load = placement.takeBestNode();
         }
         placement.finish();
@@ -792,9 +795,11 @@ public final class Scheduler implements Loop {
         return excluded != null ? excluded : noSuitableNode(rejections(filters, counts));
     }
 
-    private static String noSuitableNode(NodeRejections rejected) {
+    private static TaskWait noSuitableNode(NodeRejections rejected) {
         String reasons = rejected.explanation();
-        return reasons.isEmpty() ? "no suitable node" : "no suitable node (" + reasons + ")";
+        return new TaskWait(
+                WaitingReason.NO_SUITABLE_NODE,
+                reasons.isEmpty() ? "no suitable node" : "no suitable node (" + reasons + ")");
     }
 
     private void assign(Transaction transaction, Task task, NodeLoad load, TaskStatus status) {
@@ -810,8 +815,8 @@ public final class Scheduler implements Loop {
 
     /** Writes the reason to the tasks that stay pending; returns false if the transaction filled up first. */
     private boolean explain(Transaction transaction, Instant now, PendingGroup waitingTasks, NodeRejections rejected) {
-        String why = noSuitableNode(rejected);
-        if (why.equals(waitingTasks.explained)) {
+        TaskWait why = noSuitableNode(rejected);
+        if (why.text().equals(waitingTasks.explained)) {
             return true;
         }
         for (Task task : waitingTasks.tasks.values()) {
@@ -824,19 +829,13 @@ public final class Scheduler implements Loop {
                 explain(transaction, now, current, why);
             }
         }
-        waitingTasks.explained = why;
+        waitingTasks.explained = why.text();
         return true;
     }
 
-    private void explain(Transaction transaction, Instant now, Task task, String why) {
-        if (!task.getStatus().getErr().equals(why)) {
-            transaction.put(
-                    Kind.TASK,
-                    task.toBuilder()
-                            .setStatus(task.getStatus().toBuilder()
-                                    .setTimestamp(ProtoTimes.timestamp(now))
-                                    .setErr(why))
-                            .build());
+    private void explain(Transaction transaction, Instant now, Task task, TaskWait why) {
+        if (!task.getStatus().getErr().equals(why.text())) {
+            transaction.put(Kind.TASK, TaskWaits.with(task, why, now));
         }
     }
 }

@@ -1,9 +1,10 @@
 package io.skep.control.volume;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.ReplicaPorts;
 import io.skep.common.ShellWords;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -96,37 +97,40 @@ public final class ReplicaStatus {
             return null;
         } else if (pair.getState() == State.PROMOTING) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_FAILOVER,
                     subject + " is failing over to node " + VolumeRecords.nodeName(state, pair.getStandbyId()));
         } else if (pair.getState() == State.RECOVERING) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_RECOVERY,
                     "either replica of " + subject + " may be newer than the restored cluster state knows",
-                    new Choice("wait until both nodes have reconnected", ""),
-                    new Choice("choose the replica to use", "skep volume adopt " + volume.getName() + " --node NODE"));
+                    new Hint("wait until both nodes have reconnected", ""),
+                    new Hint("choose the replica to use", "skep volume adopt " + volume.getName() + " --node NODE"));
         } else if (!Replicas.isLost(state, volume.getNodeId()) && !pair.getPrimaryUnavailable()) {
             return null;
         }
-        List<Choice> choices = new ArrayList<>(List.of(new Choice("wait for the node", "")));
+        List<Hint> choices = new ArrayList<>(List.of(new Hint("wait for the node", "")));
         if (ReplicaCommands.isStandbyUsable(volume)) {
             choices.add(adoptStandby(state, volume));
         }
-        choices.add(new Choice("restore a backup", "skep volume restore " + volume.getName() + " --to NODE"));
+        choices.add(new Hint("restore a backup", "skep volume restore " + volume.getName() + " --to NODE"));
         String cause = Replicas.isInSync(volume)
                 ? pair.getObstacle()
                 : pair.getStandbyId().isEmpty() ? "it has no standby" : "its standby lacks acknowledged writes";
         return new VolumeObstacle(
+                WaitingReason.VOLUME_NODE,
                 subject + " is on node " + owner + ", which is unavailable, and does not fail over"
                         + (cause.isEmpty() ? " yet" : ": " + cause),
                 choices);
     }
 
-    private static Choice adoptStandby(ClusterState state, VolumeRecord volume) {
+    private static Hint adoptStandby(ClusterState state, VolumeRecord volume) {
         ReplicaPair pair = Replicas.pair(volume);
         String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
         String loss = pair.hasInSyncUntil()
                 ? ", and lose the writes since "
                         + ProtoTimes.instant(pair.getInSyncUntil()).truncatedTo(ChronoUnit.SECONDS)
                 : pair.getManual() ? ", and lose any writes from after the nodes lost contact" : "";
-        return new Choice(
+        return new Hint(
                 "use the replica on " + standby + loss,
                 "skep volume adopt " + volume.getName() + " --node " + ShellWords.quote(standby));
     }

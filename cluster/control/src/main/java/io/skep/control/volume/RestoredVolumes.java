@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
-import io.skep.control.volume.VolumeObstacle.Choice;
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -98,10 +99,11 @@ public final class RestoredVolumes {
         String adopt = "skep volume adopt " + name + " --node NODE";
         if (hasConflict(volume)) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_AMBIGUOUS,
                     "node " + VolumeRecords.nodeName(state, volume.getRestored().getConflictNodeId())
                             + " has a copy of volume " + name + " that is newer than the restored cluster state, but"
                             + " another copy may have writes that it lacks",
-                    new Choice(
+                    new Hint(
                             "choose one of the copies on "
                                     + String.join(", ", VolumeRecords.holderNames(state, volume)),
                             adopt));
@@ -111,10 +113,11 @@ public final class RestoredVolumes {
             return null;
         }
         return new VolumeObstacle(
+                WaitingReason.VOLUME_RECOVERY,
                 "node " + awaited.getFirst() + (awaited.size() > 1 ? " and " + (awaited.size() - 1) + " more" : "")
                         + " may have a newer copy of volume " + name + " than the restored cluster state knows",
-                new Choice("wait until all nodes have reconnected or are down", ""),
-                new Choice("remove a node that is lost", "skep node rm NODE"),
-                new Choice("choose the copy to use", adopt));
+                new Hint("wait until all nodes have reconnected or are down", ""),
+                new Hint("remove a node that is lost", "skep node rm NODE"),
+                new Hint("choose the copy to use", adopt));
     }
 }

@@ -1,9 +1,10 @@
 package io.skep.control.volume;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.ShellWords;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.PluginDescription;
@@ -80,9 +81,10 @@ public final class SharedVolumeRules {
         if (!isShared(volume)) {
             return mount.isShared()
                     ? new VolumeObstacle(
+                            WaitingReason.VOLUME_NOT_SHARED,
                             "volume " + name + " is labelled shared, but it already exists as a local volume",
-                            new Choice("remove the label", ""),
-                            new Choice("copy its data to shared-volume-root under another name, and mount that", ""))
+                            new Hint("remove the label", ""),
+                            new Hint("copy its data to shared-volume-root under another name, and mount that", ""))
                     : null;
         }
         if (!mount.isWriter()) {
@@ -93,10 +95,13 @@ public final class SharedVolumeRules {
                 .min(Comparator.comparing(Task::getId))
                 .map(writer -> TaskStates.isDesired(writer)
                         ? new VolumeObstacle(
+                                WaitingReason.OTHER_WRITER,
                                 "shared volume " + name + " allows one writer, and another task is writing to it",
-                                new Choice("mount it read-only", ""),
-                                new Choice("give this task a volume of another name", ""))
-                        : new VolumeObstacle("waiting for the previous writer of volume " + name + " to stop"))
+                                new Hint("mount it read-only", ""),
+                                new Hint("give this task a volume of another name", ""))
+                        : new VolumeObstacle(
+                                WaitingReason.PREVIOUS_WRITER,
+                                "waiting for the previous writer of volume " + name + " to stop"))
                 .orElse(null);
     }
 
@@ -111,14 +116,18 @@ public final class SharedVolumeRules {
             return null;
         }
         String name = volume.getName();
-        Choice mount = new Choice("mount it on a Skep node and set shared-volume-root in its daemon.json", "");
+        Hint mount = new Hint("mount it on a Skep node and set shared-volume-root in its daemon.json", "");
         return volume.getFileSystemId().isEmpty()
-                ? new VolumeObstacle("no suitable node has a cluster file system for shared volume " + name, mount)
+                ? new VolumeObstacle(
+                        WaitingReason.SHARED_FILE_SYSTEM,
+                        "no suitable node has a cluster file system for shared volume " + name,
+                        mount)
                 : new VolumeObstacle(
+                        WaitingReason.SHARED_FILE_SYSTEM,
                         "no suitable node has mounted the file system of shared volume " + name + " (ID "
                                 + volume.getFileSystemId() + ")",
                         mount,
-                        new Choice("use another file system", "skep volume release " + ShellWords.quote(name)));
+                        new Hint("use another file system", "skep volume release " + ShellWords.quote(name)));
     }
 
     /** Returns the record after a task was assigned to a node. */

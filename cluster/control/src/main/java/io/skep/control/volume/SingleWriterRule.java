@@ -1,9 +1,10 @@
 package io.skep.control.volume;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.VolumeWriters;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
@@ -52,11 +53,12 @@ final class SingleWriterRule {
                 boolean labelled = VolumeWriters.allowOne(labels(mount)) || VolumeWriters.allowOne(labels(theirs));
                 if (labelled || (isServer(task, mount) && isServer(other, theirs) && !checksFiles(state, other))) {
                     return new VolumeObstacle(
+                            WaitingReason.OTHER_WRITER,
                             "volume " + volume.getName()
                                     + (labelled ? " is labelled for one writer" : " holds a database") + ", and task "
                                     + DisplayFormat.name(other) + " writes to it",
-                            new Choice("run one task that writes to it", ""),
-                            new Choice("give each task its own volume", ""));
+                            new Hint("run one task that writes to it", ""),
+                            new Hint("give each task its own volume", ""));
                 }
             }
         }

@@ -1,8 +1,9 @@
 package io.skep.control.volume;
 
-import io.skep.common.VolumeWriters;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.control.orchestrator.TaskReplacer;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -93,7 +94,7 @@ public final class VolumeEnforcer implements Loop {
     /** Only the node can detect that an unpinned volume or a bind source allows just one writer. */
     private static boolean awaitsPredecessor(Task task) {
         return task.getStatus().getState() == TaskState.STARTING
-                && task.getStatus().getErr().endsWith(VolumeWriters.AWAITS_PREDECESSOR);
+                && TaskWaits.waitsFor(task, WaitingReason.PREDECESSOR_WRITES);
     }
 
     /** Returns whether a task's container was started, so that its volumes exist. */

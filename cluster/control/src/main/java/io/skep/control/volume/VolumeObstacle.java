@@ -1,24 +1,24 @@
 package io.skep.control.volume;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /** The reason why a volume keeps a task pending, and what an administrator can do about it. */
-public record VolumeObstacle(String cause, List<Choice> choices) {
+public record VolumeObstacle(WaitingReason reason, String cause, List<Hint> choices) {
     public VolumeObstacle {
         choices = List.copyOf(choices);
     }
 
-    VolumeObstacle(String cause, Choice... choices) {
-        this(cause, List.of(choices));
+    VolumeObstacle(WaitingReason reason, String cause, Hint... choices) {
+        this(reason, cause, List.of(choices));
     }
 
-    /**
-     * One way to resolve an obstacle.
-     *
-     * @param command the shell command for it, or empty
-     */
-    public record Choice(String text, String command) {}
+    public TaskWait asWait() {
+        return new TaskWait(reason, message());
+    }
 
     /** Returns the error for the task's status. */
     public String message() {

@@ -1,10 +1,11 @@
 package io.skep.control.volume;
 
+import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.ShellWords;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.VolumeObstacle.Choice;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -125,10 +126,12 @@ public final class VolumePlacement {
         String name = volume.getName();
         if (VolumeRecords.isReserved(volume)
                 && !volume.getUpdatingStack().equals(StackUpdates.stackOf(task.getServiceAnnotations()))) {
-            return new VolumeObstacle("volume " + name + " is held: another stack is being updated with it");
+            return new VolumeObstacle(
+                    WaitingReason.VOLUME_HELD, "volume " + name + " is held: another stack is being updated with it");
         }
         if (volume.hasHold()) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_HELD,
                     "volume " + name + " is held: " + volume.getHold().getReason());
         }
         for (NamedMount mount : mounts) {
@@ -139,9 +142,10 @@ public final class VolumePlacement {
         }
         if (!volume.getRenamedTo().isEmpty()) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_RENAMED,
                     "volume " + name + " was renamed to " + volume.getRenamedTo(),
-                    new Choice("deploy the service with the new name", ""),
-                    new Choice("rename it back", "skep volume rename " + volume.getRenamedTo() + " " + name),
+                    new Hint("deploy the service with the new name", ""),
+                    new Hint("rename it back", "skep volume rename " + volume.getRenamedTo() + " " + name),
                     release(volume));
         }
         VolumeObstacle replicated = ReplicaStatus.obstacle(state, volume);
@@ -155,42 +159,51 @@ public final class VolumePlacement {
         if (volume.getNodeId().isEmpty() || SharedVolumeRules.isShared(volume)) {
             return volume.getAmbiguous()
                     ? new VolumeObstacle(
+                            WaitingReason.VOLUME_AMBIGUOUS,
                             "volume " + name + " exists on several nodes ("
                                     + String.join(", ", VolumeRecords.holderNames(state, volume)) + ")",
-                            new Choice("choose the copy to use", "skep volume adopt " + name + " --node NODE"),
+                            new Hint("choose the copy to use", "skep volume adopt " + name + " --node NODE"),
                             release(volume))
                     : null;
         }
         VolumeRecord first = Objects.requireNonNull(owned());
         if (!first.getNodeId().equals(volume.getNodeId())) {
-            return new VolumeObstacle(pinned(first) + ", but " + pinned(volume), move(volume), release(volume));
+            return new VolumeObstacle(
+                    WaitingReason.VOLUMES_APART,
+                    pinned(first) + ", but " + pinned(volume),
+                    move(volume),
+                    release(volume));
         }
         if (!task.getNodeId().isEmpty() && !task.getNodeId().equals(volume.getNodeId())) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_NODE,
                     pinned(volume),
-                    new Choice("constrain this global service to that node", ""),
-                    new Choice("give it a volume of another name", ""));
+                    new Hint("constrain this global service to that node", ""),
+                    new Hint("give it a volume of another name", ""));
         }
         Node owner = state.nodes().get(volume.getNodeId());
         if (owner == null) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_NODE,
                     pinned(volume) + ", which was removed from the swarm",
-                    new Choice("join that host again and use its copy", "skep volume adopt " + name + " --node NODE"),
+                    new Hint("join that host again and use its copy", "skep volume adopt " + name + " --node NODE"),
                     restore(volume),
                     releaseAllOn(volume.getNodeId()));
         }
         if (owner.getStatus().getState() != NodeStatus.State.READY) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_NODE,
                     pinned(volume) + ", which is down",
-                    new Choice("wait for the node", ""),
+                    new Hint("wait for the node", ""),
                     restore(volume),
                     releaseAllOn(volume.getNodeId()));
         }
         if (owner.getSpec().getAvailability() != Availability.ACTIVE && !staysOnDrainedOwner()) {
             return new VolumeObstacle(
+                    WaitingReason.VOLUME_NODE,
                     pinned(volume) + ", which is "
                             + (owner.getSpec().getAvailability() == Availability.DRAIN ? "drained" : "paused"),
-                    new Choice("activate the node", "skep node resume " + ShellWords.quote(DisplayFormat.name(owner))),
+                    new Hint("activate the node", "skep node resume " + ShellWords.quote(DisplayFormat.name(owner))),
                     move(volume),
                     releaseAllOn(volume.getNodeId()));
         }
@@ -208,15 +221,17 @@ public final class VolumePlacement {
                 String node = VolumeRecords.nodeName(state, nodeId);
                 String arguments = volume.getName() + " --node " + ShellWords.quote(node);
                 return new VolumeObstacle(
+                        WaitingReason.VOLUME_STALE_COPY,
                         "node " + node + " has a stale copy of volume " + volume.getName(),
-                        new Choice("delete the copy", "skep volume rm " + arguments),
-                        new Choice("use it", "skep volume adopt " + arguments));
+                        new Hint("delete the copy", "skep volume rm " + arguments),
+                        new Hint("use it", "skep volume adopt " + arguments));
             }
         }
         for (VolumeRecord volume : volumes) {
             for (Task other : state.tasksOfVolume(volume.getName())) {
                 if (isOutgoingWriter(volume, other, nodeId)) {
                     return new VolumeObstacle(
+                            WaitingReason.PREVIOUS_WRITER,
                             "waiting for the previous writer of volume " + volume.getName() + " to stop");
                 }
             }
@@ -252,8 +267,9 @@ public final class VolumePlacement {
     public VolumeObstacle ownerRejected(String reason) {
         VolumeRecord volume = Objects.requireNonNull(owned());
         return new VolumeObstacle(
+                WaitingReason.VOLUME_NODE,
                 pinned(volume) + ", which cannot run this task (" + reason + ")",
-                new Choice("change the service or the node", ""),
+                new Hint("change the service or the node", ""),
                 move(volume),
                 release(volume));
     }
@@ -262,29 +278,29 @@ public final class VolumePlacement {
         return "volume " + volume.getName() + " is pinned to node " + VolumeRecords.ownerName(state, volume);
     }
 
-    private Choice move(VolumeRecord volume) {
+    private Hint move(VolumeRecord volume) {
         if (!volume.getHostPath().isEmpty()) {
             return restore(volume);
         }
         Node owner = state.nodes().get(volume.getNodeId());
         return owner == null || NodeCapabilities.isSkep(owner)
-                ? new Choice("move the volume", "skep volume move " + volume.getName() + " --to NODE")
-                : new Choice(
+                ? new Hint("move the volume", "skep volume move " + volume.getName() + " --to NODE")
+                : new Hint(
                         "copy the volume to another node yourself, as Skep cannot move it from Docker Engine, and use"
                                 + " that copy",
                         "skep volume adopt " + volume.getName() + " --node NODE");
     }
 
-    private static Choice restore(VolumeRecord volume) {
-        return new Choice("restore a backup", "skep volume restore " + volume.getName() + " --to NODE");
+    private static Hint restore(VolumeRecord volume) {
+        return new Hint("restore a backup", "skep volume restore " + volume.getName() + " --to NODE");
     }
 
-    private static Choice release(VolumeRecord volume) {
-        return new Choice("start empty", "skep volume release " + volume.getName());
+    private static Hint release(VolumeRecord volume) {
+        return new Hint("start empty", "skep volume release " + volume.getName());
     }
 
     /** One command names all that ties the task to an unavailable node: its pinned volumes and its other data. */
-    private Choice releaseAllOn(String nodeId) {
+    private Hint releaseAllOn(String nodeId) {
         Stream<String> pinned = volumes.stream()
                 .filter(volume -> volume.getNodeId().equals(nodeId) && !SharedVolumeRules.isShared(volume))
                 .map(VolumeRecord::getName);
@@ -294,7 +310,7 @@ public final class VolumePlacement {
                                 && !DataRecords.isActive(use)
                                 && DataRecords.pinning(state, mount.source(), use) == null))
                 .map(DataMount::source);
-        return new Choice(
+        return new Hint(
                 "start empty",
                 Stream.concat(pinned, unpinned)
                         .distinct()

@@ -152,8 +152,9 @@ class HostOptionsTest {
         "schedule.time-zone, schedule.timezone"
     })
     void namesTheLabelThatWasMeant(String written, String meant) {
-        assertThat(create(spec(written, "x")))
-                .isEqualTo("unknown label io.skep." + written + "; did you mean io.skep." + meant + "?");
+        assertThat(LabelSpelling.warnings(cluster.state(), spec(written, "x").build()))
+                .containsExactly("unknown service label io.skep." + written + " has no effect; did you mean io.skep."
+                        + meant + "?");
     }
 
     @ParameterizedTest

@@ -1,9 +1,12 @@
 package io.skep.control.scheduler;
 
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -363,13 +366,7 @@ final class ReferenceScheduler implements Loop {
     private void explain(Transaction transaction, Instant now, Task task, String why) {
         if (!task.getStatus().getErr().equals(why)) {
             writesLeft = Math.max(0, writesLeft - 1);
-            transaction.put(
-                    Kind.TASK,
-                    task.toBuilder()
-                            .setStatus(task.getStatus().toBuilder()
-                                    .setTimestamp(ProtoTimes.timestamp(now))
-                                    .setErr(why))
-                            .build());
+            transaction.put(Kind.TASK, TaskWaits.with(task, new TaskWait(WaitingReason.NO_SUITABLE_NODE, why), now));
         }
     }
 }

@@ -1,7 +1,10 @@
 package io.skep.api.json;
 
 import io.skep.api.http.JsonOut;
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.common.ApiVersion;
+import io.skep.control.model.TaskWaits;
 import io.skep.wire.ContainerStatus;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
@@ -45,6 +48,10 @@ public final class TaskJson {
         out.text("State", EnumNames.lower(status.getState()));
         out.textOrOmit("Message", status.getMessage());
         out.textOrOmit("Err", status.getErr());
+        TaskWait wait = TaskWaits.of(status);
+        if (!wait.isEmpty()) {
+            out.text("WaitingReason", JsonEnums.name(wait.reason()));
+        }
         if (status.hasContainer()) {
             ContainerStatus container = status.getContainer();
             out.object("ContainerStatus", part -> {

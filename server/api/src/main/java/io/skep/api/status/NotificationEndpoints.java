@@ -6,9 +6,10 @@ import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.DryRunQuery;
 import io.skep.apitypes.None;
-import io.skep.apitypes.notification.ChannelChange;
-import io.skep.apitypes.notification.ChannelChange.Change;
+import io.skep.apitypes.PutResult;
+import io.skep.apitypes.PutResult.Change;
 import io.skep.apitypes.notification.ChannelRequest;
 import io.skep.apitypes.notification.ChannelSummary;
 import io.skep.apitypes.notification.NotificationRoutes;
@@ -69,17 +70,17 @@ public final class NotificationEndpoints {
                 channel.getError());
     }
 
-    private ChannelChange put(TypedCall<ChannelRequest.Query, ChannelRequest, ChannelChange> call) {
+    private PutResult put(TypedCall<DryRunQuery, ChannelRequest, PutResult> call) {
         String name = call.path("name");
         ChannelSettings settings = settings(call.body());
         ClusterState state = clusterProvider.cluster().read();
         ChannelValidation.validate(state, name, settings);
         NotificationChannel before = state.notificationChannels().get(name);
         boolean unchanged = before != null && before.getSettings().equals(settings);
-        if (!call.raw().strictFlag("dryRun") && !unchanged) {
+        if (!call.strictQuery().dryRun() && !unchanged) {
             store(UpdateNotifications.newBuilder().setChannel(name).setPut(settings));
         }
-        return new ChannelChange(unchanged ? Change.UNCHANGED : before == null ? Change.CREATED : Change.UPDATED);
+        return new PutResult(unchanged ? Change.UNCHANGED : before == null ? Change.CREATED : Change.UPDATED);
     }
 
     private static ChannelSettings settings(ChannelRequest request) {

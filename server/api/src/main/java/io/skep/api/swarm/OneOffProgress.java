@@ -1,7 +1,10 @@
 package io.skep.api.swarm;
 
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.apitypes.service.OneOffReport;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.control.oneoff.OneOffSupervisor;
 import io.skep.store.ClusterState;
 import io.skep.wire.Task;
@@ -10,7 +13,6 @@ import io.skep.wire.TaskStatus;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +22,7 @@ final class OneOffProgress {
     private static final Duration BLOCKED_MAX = Duration.ofSeconds(5);
 
     private static final Duration WAITING_MAX = Duration.ofMinutes(2);
-    private static final Pattern OTHER_WRITER = Pattern.compile("(?:waits: )?(.* (?:writes|is writing) to it)");
+
     private static final Pattern PLAIN_EXIT = Pattern.compile("(task: non-zero exit \\(\\d+\\))?");
 
     private final String taskId;
@@ -46,13 +48,15 @@ final class OneOffProgress {
         Duration waited = Duration.ofNanos(nowNanos - obstacleSinceNanos);
         error = error(state, task, waited);
         boolean exited = task != null && TaskStates.terminatedOnItsOwn(task);
+        boolean waiting = !exited && error.isEmpty() && !obstacle.isEmpty() && waited.compareTo(BLOCKED_MAX) > 0;
         return new OneOffReport(
                 taskId,
                 status.getState().name().toLowerCase(Locale.ROOT),
                 status.getContainer().getContainerId(),
                 error,
                 exited ? status.getContainer().getExitCode() : null,
-                !exited && error.isEmpty() && waited.compareTo(BLOCKED_MAX) > 0 ? obstacle : "");
+                waiting ? obstacle : "",
+                waiting ? TaskWaits.of(status).reason() : null);
     }
 
     private String error(ClusterState state, @Nullable Task task, Duration waited) {
@@ -72,15 +76,15 @@ final class OneOffProgress {
         if (TaskStates.isTerminal(task)) {
             return "the command was stopped by its node: " + task.getStatus().getMessage();
         }
-        Matcher writer = OTHER_WRITER.matcher(obstacle);
-        boolean occupied = writer.lookingAt();
-        if (obstacle.isEmpty()
-                || waited.compareTo(obstacle.startsWith("wait") && !occupied ? WAITING_MAX : BLOCKED_MAX) < 0) {
+        TaskWait wait = TaskWaits.of(task.getStatus());
+        boolean occupied =
+                wait.reason() == WaitingReason.OTHER_WRITER || wait.reason() == WaitingReason.PREDECESSOR_WRITES;
+        if (obstacle.isEmpty() || waited.compareTo(wait.isTemporary() ? WAITING_MAX : BLOCKED_MAX) < 0) {
             return "";
         }
         return "the command cannot start: "
                 + (occupied
-                        ? writer.group(1) + "; use skep exec, or stop the writer first, as in: skep stop "
+                        ? wait.cause() + "; use skep exec, or stop the writer first, as in: skep stop "
                                 + task.getServiceAnnotations().getName()
                         : obstacle);
     }

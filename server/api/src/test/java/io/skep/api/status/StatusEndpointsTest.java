@@ -103,8 +103,10 @@ class StatusEndpointsTest {
         assertThat(get("/skep/status"))
                 .containsSubsequence(
                         "'Healthy':false",
+                        "'Code':'node_disk_full'",
                         "'Severity':'critical','Kind':'condition','ObjectType':'node','ID':'elm-id','Name':'elm'",
                         "{'Text':'free space','Command':'docker image prune'}",
+                        "'Code':'backup_overdue'",
                         "'Kind':'backup'",
                         "the backup of the cluster state is overdue",
                         "'Command':'skep backup run'");

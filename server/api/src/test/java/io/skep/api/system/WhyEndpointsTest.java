@@ -56,7 +56,9 @@ class WhyEndpointsTest {
                 {"Name": "web", "TaskTemplate": {"ContainerSpec": {"Image": "nginx:1"},
                  "Placement": {"Constraints": ["node.hostname==board7"]}}}""", PATIENCE);
 
+        assertThat(get("/tasks")).contains("\"WaitingReason\":\"no_suitable_node\"");
         assertThat(get("/skep/why/web"))
+                .contains("\"Code\":\"task_waiting\",\"WaitingReason\":\"no_suitable_node\"")
                 .contains("\"Kind\":\"service\"", "\"Name\":\"web\",\"Summary\":\"0/1 tasks running\"")
                 .contains("\"Subjects\":[\"web.1\"],\"More\":0,\"Text\":\"pending: no suitable node\"")
                 .contains("\"Reasons\":[\"constraint node.hostname==board7 not satisfied\"]")
@@ -70,8 +72,10 @@ class WhyEndpointsTest {
     @Test
     void unknownNameSuggestsClosestMatch() throws IOException {
         assertThat(api.send("GET", "/skep/why/borad1", "", PATIENCE))
-                .isEqualTo(new SocketApi.Response(
-                        404, "{\"message\":\"no such service, task or node: borad1; did you mean board1?\"}"));
+                .isEqualTo(
+                        new SocketApi.Response(
+                                404,
+                                "{\"message\":\"no such service, task or node: borad1; did you mean board1?\",\"code\":\"not_found\"}"));
         assertThat(api.send("GET", "/skep/why/board1?type=service", "", PATIENCE)
                         .status())
                 .isEqualTo(404);

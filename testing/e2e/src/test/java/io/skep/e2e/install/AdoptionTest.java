@@ -32,7 +32,7 @@ final class AdoptionTest {
             try (HttpLoad traffic = swarm.startTraffic()) {
                 assertThat(swarm.adopt(1, "--dry-run --format json"))
                         .contains(
-                                "{\"Severity\":\"blocker\",\"Message\":\"the swarm is autolocked",
+                                "{\"Code\":\"adoption_swarm_unreadable\",\"Severity\":\"blocker\",\"Message\":\"the swarm is autolocked",
                                 "blocker: the swarm is autolocked",
                                 "warning: container tool is not part of a service");
                 manager.shell("test ! -e /usr/lib/skep; test -z \"$(ls /var/lib/skep)\"")

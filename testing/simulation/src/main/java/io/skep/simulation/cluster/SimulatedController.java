@@ -4,6 +4,7 @@ import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.TaskOperation;
 import io.skep.agent.exec.VolumeClaims;
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.simulation.cluster.SimulatedEngine.Container;
 import io.skep.simulation.environment.SimulatedProcess;
 import io.skep.simulation.environment.SimulatedVolumes;
@@ -156,7 +157,9 @@ final class SimulatedController implements TaskController {
             work.later(
                     100,
                     () -> work.fail(
-                            random.nextBoolean() ? TaskFailure.temporary("busy") : TaskFailure.waiting("waits")));
+                            random.nextBoolean()
+                                    ? TaskFailure.temporary("busy")
+                                    : TaskFailure.waiting(WaitingReason.MOUNT_UNAVAILABLE, "waits")));
         } else {
             operation.accept(work);
         }
@@ -231,7 +234,7 @@ final class SimulatedController implements TaskController {
             if (admitted) {
                 start(work, container);
             } else {
-                work.fail(TaskFailure.waiting("waits for a shared volume"));
+                work.fail(TaskFailure.waiting(WaitingReason.SHARED_VOLUME_LEASE, "waits for a shared volume"));
             }
         });
     }

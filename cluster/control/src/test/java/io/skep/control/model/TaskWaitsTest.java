@@ -1,0 +1,60 @@
+package io.skep.control.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.apitypes.finding.TaskWait;
+import io.skep.apitypes.finding.WaitingReason;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TaskWaitsTest {
+    private static final TaskWait WAIT = new TaskWait(WaitingReason.DEPENDENCY, "db:service_healthy", "any wording");
+
+    private final Task task = TaskWaits.with(Task.getDefaultInstance(), WAIT, Instant.EPOCH);
+    private final TaskStatus.Builder status = task.getStatus().toBuilder();
+
+    @Test
+    void theCodeDecidesUntilItIsRemovedOrTheTaskEnds() {
+        assertThat(TaskWaits.of(status.build())).isEqualTo(WAIT);
+        assertThat(TaskWaits.with(task, TaskWait.NONE, Instant.EPOCH)
+                        .getStatus()
+                        .hasWaitCode())
+                .isFalse();
+        assertThat(TaskWaits.of(status.setState(TaskState.REJECTED).build())).isEqualTo(TaskWait.NONE);
+    }
+
+    @Test
+    void aNewerReleasesCodeIsUnknown() {
+        status.getWaitCodeBuilder().setReason("later");
+
+        assertThat(TaskWaits.of(status.build()).reason()).isEqualTo(WaitingReason.UNKNOWN);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            waiting for service a to start | DEPENDENCY | a:service_started | true
+            waiting for service a to become healthy | DEPENDENCY | a:service_healthy | true
+            waiting for service a to complete | DEPENDENCY | a:service_completed_successfully | true
+            waiting for service a to start, whose network namespace it joins | UNKNOWN | '' | true
+            waiting for the dependencies of service a | INHERITED_DEPENDENCY | '' | true
+            waiting for its health check to pass: nobody writes to it | HEALTH_CHECK | '' | true
+            bind source /srv does not exist on any node | BIND_SOURCE | '' | false
+            no suitable node (insufficient resources on 1 node) | NO_SUITABLE_NODE | '' | false
+            waits: container c writes to it; that task stops first, despite start-first | PREDECESSOR_WRITES | '' | false
+            waits: container c writes to it; run one replica | OTHER_WRITER | '' | false
+            shared volume v allows one writer, and another task is writing to it | OTHER_WRITER | '' | false
+            volume v was renamed to w | UNKNOWN | '' | false
+            """)
+    void aTextThatAnOlderReleaseWroteOverridesTheStaleCode(
+            String text, WaitingReason reason, String subject, boolean temporary) {
+        TaskWait wait = TaskWaits.of(status.setErr(text).build());
+
+        assertThat(wait).isEqualTo(new TaskWait(reason, subject, text));
+        assertThat(wait.isTemporary()).isEqualTo(temporary);
+    }
+}

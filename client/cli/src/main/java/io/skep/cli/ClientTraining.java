@@ -48,6 +48,7 @@ final class ClientTraining {
         TlsMaterial material = TlsMaterial.load(
                 machine.resolve("ca.pem"), machine.resolve("server-cert.pem"), machine.resolve("server-key.pem"));
         Path compose = Files.writeString(directory.resolve("compose.yaml"), COMPOSE_FILE);
+        DaemonClient.preloadTls(tls, List.of());
         try (TrainingServer local = TrainingServer.onSocket(directory.resolve("s"));
                 TrainingServer remote = TrainingServer.withTls(material)) {
             run(plain, "--host", local.host(), "status");
@@ -57,7 +58,6 @@ final class ClientTraining {
             run(plain, "--host", local.host(), "stack", "ls");
             run(plain, "stack", "config", "-c", compose.toString(), "shop");
         }
-        DaemonClient.preloadTls(tls, List.of());
         // The help loads the classes of all subcommands. The entry point and the exit load classes too.
         Main.main(new String[] {"--help"});
     }

@@ -2,6 +2,8 @@ package io.skep.cli;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.skep.apitypes.log.LogRoutes;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import java.io.BufferedReader;
@@ -23,6 +25,7 @@ import java.time.InstantSource;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.TrustManager;
 
@@ -70,7 +73,11 @@ record TrainingServer(String host, Closeable listener) implements Closeable {
         context.init(new KeyManager[] {identity.keyManager()}, new TrustManager[] {identity.clientTrust()}, null);
         SSLServerSocket listener = (SSLServerSocket)
                 context.getServerSocketFactory().createServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"));
-        listener.setNeedClientAuth(true);
+        SSLParameters parameters = listener.getSSLParameters();
+        parameters.setNeedClientAuth(true);
+        // Like the daemon, it selects the client's first cipher.
+        parameters.setUseCipherSuitesOrder(false);
+        listener.setSSLParameters(parameters);
         serveWhile(() -> !listener.isClosed(), () -> {
             Socket client = listener.accept();
             serve(client, client.getInputStream(), client.getOutputStream());
@@ -126,11 +133,11 @@ record TrainingServer(String host, Closeable listener) implements Closeable {
 
     private static String body(String path) {
         return switch (path) {
-            case "/skep/status" -> STATUS;
+            case String _ when path.equals(StatusRoutes.STATUS.pattern()) -> STATUS;
             case "/services" -> SERVICES;
             case "/tasks" -> TASKS;
             case "/containers/c/exec", "/exec/e/json" -> EXEC;
-            case "/skep/logs/service%3Aweb" -> LOGS;
+            case String _ when path.equals(LogRoutes.SEARCH.at("service:web").path()) -> LOGS;
             default -> "[]";
         };
     }

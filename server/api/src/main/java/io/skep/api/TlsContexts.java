@@ -47,8 +47,7 @@ public final class TlsContexts {
                     "BoringSSL needs a server key of type RSA, P-256 or P-384; replace the key, or set tls-provider to auto");
         }
         TlsIdentity identity = new TlsIdentity(material, clock);
-        return BoringSsl.server(identity.keyManager())
-                .sslProvider(provider)
+        return BoringSsl.withProvider(BoringSsl.server(identity.keyManager()), provider)
                 .trustManager(new ResumedClientTrustManager(identity.clientTrust()))
                 .clientAuth(verifyClients ? ClientAuth.REQUIRE : ClientAuth.NONE)
                 .build();

@@ -148,6 +148,13 @@ final class TlsKeyTypesTest {
     }
 
     @Test
+    void theJdkPrefersItsFastestCipher() throws Exception {
+        serve("P-256", "P-256", "P-256", false);
+        assertThat(shell("openssl s_client -cert client.pem -key client.key -connect " + address + " </dev/null"))
+                .contains("TLS_CHACHA20_POLY1305_SHA256");
+    }
+
+    @Test
     void logsRejectionsUnderAnotherCa() throws Exception {
         serve("P-256", "P-256", "P-256", false);
         certificate("stranger", "rsa-pss", "");

@@ -150,11 +150,12 @@ class SkepdTest {
                 + (System.getProperty("os.arch").equals("aarch64") ? "aarch_64" : "x86_64") + ".so";
         Path libraries = Files.createDirectories(directory.resolve("META-INF/native"));
         try (InputStream library = ClassLoader.getSystemResourceAsStream(name)) {
-            Files.copy(Objects.requireNonNull(library), directory.resolve(name));
+            ByteBuffer elf = ByteBuffer.wrap(Objects.requireNonNull(library).readAllBytes());
+            // Clears e_shoff, e_shnum and e_shstrndx, which leaves only the exported symbols.
+            Files.write(
+                    directory.resolve(name),
+                    elf.putLong(0x28, 0).putInt(0x3c, 0).array());
         }
-        assertThat(TestProcess.run(List.of("strip", directory.resolve(name).toString()))
-                        .exitCode())
-                .isZero();
         // The stripped copy also hides the one in the jar.
         assertThat(warningsOfTlsDaemon("-Djava.library.path=" + libraries, "-Xbootclasspath/a:" + directory))
                 .doesNotContain("BoringSSL");

@@ -50,10 +50,17 @@ public final class BoringSsl {
         return client().keyManager(keys);
     }
 
+    /** Selects a builder's TLS library, with the order of ciphers that suits it. */
+    public static SslContextBuilder withProvider(SslContextBuilder builder, SslProvider provider) {
+        return builder.sslProvider(provider)
+                .ciphers(
+                        provider == SslProvider.JDK ? JdkCipherOrder.fastestFirst(CIPHERS) : CIPHERS,
+                        SupportedCipherSuiteFilter.INSTANCE);
+    }
+
     private static SslContextBuilder configure(SslContextBuilder builder) {
-        return builder.sslProvider(PROVIDER)
+        return withProvider(builder, PROVIDER)
                 .protocols("TLSv1.3", "TLSv1.2")
-                .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
                 .sessionTimeout(TlsIdentity.SESSION_SECONDS);
     }
 

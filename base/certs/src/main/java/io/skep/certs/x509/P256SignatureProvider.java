@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Precomputed values are cached for the {@value #KEYS_MAX} most recently used public keys, which include the root
  * CA's key that verifies every node.
  *
- * <p>The provider has the lowest priority and is used only when requested by name.
+ * <p>The provider has the lowest priority and is used only when requested by name, unless a process calls
+ * {@link #prefer}.
  */
 public final class P256SignatureProvider extends Provider {
     static final String NAME = "SkepEllipticSignatures";
@@ -77,6 +78,12 @@ public final class P256SignatureProvider extends Provider {
                 return parameter instanceof Key key && providerFor(ALGORITHM, key) != null;
             }
         });
+    }
+
+    /** Makes this the default provider for P-256 signatures, including those of the JDK's TLS. */
+    public static synchronized void prefer() {
+        Security.removeProvider(NAME);
+        Security.insertProviderAt(new P256SignatureProvider(), 1);
     }
 
     /** Returns this provider's name if it supports the algorithm and key, or null for the default provider. */

@@ -1,9 +1,11 @@
 package io.skep.cli.engine;
 
 import io.skep.certs.CredentialException;
+import io.skep.certs.tls.JdkCipherOrder;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.certs.x509.Certificates;
+import io.skep.certs.x509.P256SignatureProvider;
 import io.skep.http.EngineConnection;
 import io.skep.http.SocketEngineConnection;
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -62,13 +65,13 @@ final class DaemonTls {
         return verification;
     }
 
-    /** Initializes the JDK's TLS. Its first signature check computes a large table. */
+    /** Initializes the JDK's TLS, for a process that runs one command. */
     void preload() {
+        // The JDK's first use of P-256 computes a table, which takes longer than the rest of the handshake.
+        P256SignatureProvider.prefer();
         try {
             var _ = factory();
-            X509Certificate root = roots().getFirst();
-            root.verify(root.getPublicKey());
-        } catch (IOException | CredentialException | GeneralSecurityException _) {
+        } catch (IOException _) {
             // The handshake reports what matters of this.
         }
     }
@@ -99,6 +102,12 @@ final class DaemonTls {
         SSLSocket socket = (SSLSocket) factory().createSocket(transport, host, transport.getPort(), true);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        parameters.setCipherSuites(JdkCipherOrder.fastestFirst(List.of(parameters.getCipherSuites()))
+                .toArray(String[]::new));
+        // The first NIST curve gets a key share beside X25519, and P-256 would need the JDK's table.
+        parameters.setNamedGroups(Stream.of(parameters.getNamedGroups())
+                .sorted(Comparator.comparing("secp256r1"::equals))
+                .toArray(String[]::new));
         socket.setSSLParameters(parameters);
         socket.startHandshake();
         return socket;

@@ -166,8 +166,9 @@ final class DaemonTlsTest {
     }
 
     private static EngineConnection dial(SSLServerSocket server, String files, String name) throws IOException {
-        return new DaemonTls(directory.resolve(files), DaemonTls.Verification.CA_FILE)
-                .connect(() -> new Socket(server.getInetAddress(), server.getLocalPort()), name);
+        DaemonTls tls = new DaemonTls(directory.resolve(files), DaemonTls.Verification.CA_FILE);
+        tls.preload();
+        return tls.connect(() -> new Socket(server.getInetAddress(), server.getLocalPort()), name);
     }
 
     /** Echoes its input, and then sends "!". It supports only P-256, which is not the client's first choice. */

@@ -85,7 +85,7 @@ final class RegistryTls {
                     : host.trust(roots).getTrustManagers()[0];
             boolean supported = own.stream()
                     .allMatch(each -> BoringSsl.supports(each.chain().getFirst().getPublicKey()));
-            return builder.sslProvider(jdk || !supported ? SslProvider.JDK : BoringSsl.PROVIDER)
+            return BoringSsl.withProvider(builder, jdk || !supported ? SslProvider.JDK : BoringSsl.PROVIDER)
                     .trustManager(trust)
                     .endpointIdentificationAlgorithm("HTTPS")
                     .build();

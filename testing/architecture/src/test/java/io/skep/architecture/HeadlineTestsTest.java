@@ -12,13 +12,23 @@ import org.junit.jupiter.api.Test;
 class HeadlineTestsTest {
     private static final Path E2E = Project.ROOT.resolve("testing/e2e");
 
+    /** Never raise this: a new entry replaces or extends an old one. */
+    private static final int MAX_ENTRIES = 33;
+
+    private final List<String> lines = Project.read(E2E.resolve("headline-tests"))
+            .lines()
+            .filter(line -> !line.isBlank() && !line.startsWith("#"))
+            .toList();
+
+    @Test
+    void theListDoesNotGrow() {
+        assertThat(lines)
+                .as("testing/e2e/headline-tests is full: remove an old entry, which bin/test --full still runs")
+                .hasSizeLessThanOrEqualTo(MAX_ENTRIES);
+    }
+
     @Test
     void eachLineNamesAnExistingTest() {
-        List<String> lines = Project.read(E2E.resolve("headline-tests"))
-                .lines()
-                .filter(line -> !line.isBlank() && !line.startsWith("#"))
-                .toList();
-
         assertThat(lines).isNotEmpty().allSatisfy(line -> {
             String[] fileAndMethod = line.split("#", 2);
             Path source = E2E.resolve("src/test/java").resolve(fileAndMethod[0]);

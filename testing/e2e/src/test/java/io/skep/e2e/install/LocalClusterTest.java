@@ -2,6 +2,7 @@ package io.skep.e2e.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.LabAddresses;
 import io.skep.e2e.lab.Shell;
 import java.nio.file.Path;
@@ -25,8 +26,13 @@ class LocalClusterTest {
                 List.of(System.getProperty("skep.home") + "/bin/skep", subcommand));
     }
 
+    private static String logs() {
+        return FailureDiagnostics.tails(Path.of(STATE), "*/engine.log");
+    }
+
     @Test
     void upCreatesReachableClusterAndDownRemovesIt() {
+        FailureDiagnostics.Source diagnostics = FailureDiagnostics.register(LocalClusterTest::logs);
         Shell.Result down;
         try {
             String report = skep("up").expect();
@@ -43,6 +49,7 @@ class LocalClusterTest {
             // With cgroup v1, a paused container outlives SIGKILL.
             Shell.run("bash", "-c", export + "; docker pause $(docker ps -q)").expect();
         } finally {
+            diagnostics.keep(logs());
             down = skep("down");
         }
         assertThat(down.expect()).isEqualTo("local cluster removed");

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * A lab of {@link DebianHost}s and an administrator's laptop that reaches them over ssh.
@@ -30,6 +31,7 @@ public final class DebianLab implements AutoCloseable {
     private final Lab network;
     private final Path laptop;
     private final List<DebianHost> hosts = new ArrayList<>();
+    private final FailureDiagnostics.Source diagnostics = FailureDiagnostics.register(this::journals);
     private boolean rebootable;
 
     /** Creates a lab without hosts; the parameter is that of {@link Lab#Lab(String)}. */
@@ -194,6 +196,15 @@ public final class DebianLab implements AutoCloseable {
         }
     }
 
+    private String journals() {
+        return hosts.stream()
+                .map(host -> "--- journal of " + host.name() + "\n"
+                        + host.shell("journalctl -o short-precise -u 'skep*' -u docker -n "
+                                        + FailureDiagnostics.LOG_LINES)
+                                .out())
+                .collect(Collectors.joining());
+    }
+
     private static void print(String line) {
         System.out.printf("%1$tT.%1$tL %2$s%n", System.currentTimeMillis(), line);
     }
@@ -205,6 +216,7 @@ public final class DebianLab implements AutoCloseable {
     @Override
     public void close() {
         try {
+            diagnostics.keep(journals());
             Path logs = Files.createDirectories(HOME.resolve("target/host-logs"));
             StringBuilder leaks = new StringBuilder();
             for (DebianHost host : hosts) {

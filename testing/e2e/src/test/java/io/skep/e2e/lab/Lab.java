@@ -8,7 +8,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
 /**
@@ -18,13 +17,13 @@ import java.util.stream.Collectors;
  */
 public final class Lab implements AutoCloseable {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));
-    private static final List<Lab> OPEN = new CopyOnWriteArrayList<>();
 
     private final String prefix;
     private final String net;
     private final String cli;
     private final Path state;
     private final Map<Integer, LabHost> hosts = new TreeMap<>();
+    private final FailureDiagnostics.Source diagnostics;
 
     /**
      * Creates a lab on a free subnet.
@@ -46,7 +45,8 @@ public final class Lab implements AutoCloseable {
         this.cli = cli;
         this.state = Path.of("/var/tmp/skep-e2e-" + prefix);
         hosts("down");
-        OPEN.add(this);
+        this.diagnostics = FailureDiagnostics.register(
+                () -> hosts().stream().map(LabHost::clusterState).collect(Collectors.joining()) + logs());
     }
 
     /** Creates a lab for stored data that contains its hosts' addresses; {@code net} is their first three octets. */
@@ -54,9 +54,8 @@ public final class Lab implements AutoCloseable {
         return new Lab(prefix, net, "docker");
     }
 
-    /** Returns the labs that are not closed yet. */
-    static List<Lab> openLabs() {
-        return List.copyOf(OPEN);
+    private String logs() {
+        return FailureDiagnostics.tails(state, "*/engine.log");
     }
 
     public String prefix() {
@@ -185,7 +184,7 @@ public final class Lab implements AutoCloseable {
 
     @Override
     public void close() {
-        OPEN.remove(this);
+        diagnostics.keep(logs());
         String differences =
                 hosts.values().parallelStream().map(LabHost::networkDifferences).collect(Collectors.joining());
         String leaks = hosts.values().stream()

@@ -26,6 +26,7 @@ public final class UmlLab implements AutoCloseable {
     private final String prefix;
     private final Path state;
     private final Map<String, String> environment;
+    private final FailureDiagnostics.Source diagnostics;
 
     /**
      * Boots the guests, which can read the source tree and the JDK.
@@ -45,6 +46,7 @@ public final class UmlLab implements AutoCloseable {
                 "UML_SHARE",
                         Stream.concat(Stream.of(HOME, Path.of(System.getProperty("java.home"))), Stream.of(shared))
                                 .map(Path::toString)
+                                .distinct()
                                 .collect(Collectors.joining(":")));
         Shell.run(
                         Duration.ofMinutes(30),
@@ -52,6 +54,7 @@ public final class UmlLab implements AutoCloseable {
                         List.of(HOME + "/bin/lib/uml/make-kit", kit.toString(), forSkep ? "--netfilter" : ""))
                 .expect();
         run("down").expect();
+        this.diagnostics = FailureDiagnostics.register(this::logs);
         try {
             control("up", guests);
         } catch (AssertionError e) {
@@ -84,6 +87,11 @@ public final class UmlLab implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Returns the end of each guest's console. */
+    public String logs() {
+        return FailureDiagnostics.tails(state, "*/console");
     }
 
     /** Runs a command of the lab's script, such as {@code poweroff}. */
@@ -127,6 +135,7 @@ public final class UmlLab implements AutoCloseable {
 
     @Override
     public void close() {
+        diagnostics.keep(logs());
         run("down").expect();
     }
 }

@@ -1,16 +1,18 @@
 package io.skep.e2e.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.skep.certs.swarm.NodeCredentialStore;
 import io.skep.certs.swarm.NodeCredentials;
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
+import io.skep.e2e.lab.UmlLab;
+import io.skep.e2e.replica.DrbdNode;
 import io.skep.raft.KeyRing;
 import io.skep.raft.RaftLogReplay;
 import io.skep.raft.RaftSettings;
@@ -22,6 +24,9 @@ import io.skep.store.Kind;
 import io.skep.store.Store;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.GitDeployment;
+import io.skep.wire.ReplicaPair;
+import io.skep.wire.StackUpdate;
+import io.skep.wire.StackUpdate.Phase;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -32,8 +37,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,9 +47,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests that data stored by earlier versions survives an upgrade. {@code src/test/data/make} creates the fixtures, one
  * for each format that has been on the main branch. {@code format-5} is from release 0.3.0 (aaa6facf);
- * {@code format-5-early} predates its last object kinds.
+ * {@code format-5-early} predates its last object kinds. {@code format-6} and {@code format-6-replicas} are from
+ * release 0.4.0 (61094533); {@code format-6-early} predates the deployment history.
  */
-@ExtendWith(FailureDiagnostics.class)
 @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")
 class StoredDataTest {
     private static final Path DATA = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data");
@@ -165,7 +171,8 @@ class StoredDataTest {
         "format-4, 4, 6",
         "format-5-early, 5, 7",
         "format-5, 5, 9",
-        "format-6, 6, 9"
+        "format-6-early, 6, 9",
+        "format-6, 6, 11"
     })
     void readsDataOfEveryStoredFormat(String fixture, int format, int containers) throws Exception {
         // The stored data contains this host name prefix and subnet.
@@ -202,12 +209,13 @@ class StoredDataTest {
      */
     @ParameterizedTest
     @CsvSource({
-        "5, 15, sha256:d492c9ebcb0425e72d7730996caaa4660651076c56edf76847580b58c3ff5eba",
-        "6, 16, sha256:882c039fda7c3047e990de18925121fced74b3c8f477d9e66a5aca00603354c8"
+        "format-5, 5, 15, sha256:d492c9ebcb0425e72d7730996caaa4660651076c56edf76847580b58c3ff5eba",
+        "format-6-early, 6, 16, sha256:882c039fda7c3047e990de18925121fced74b3c8f477d9e66a5aca00603354c8",
+        "format-6, 6, 16, sha256:ea1e5b01d12173129737c623e29b275f659f5b98eccb1c029839f09ccae4c65c"
     })
-    void readsEveryObjectKindFromSnapshotAndLog(int format, int kinds, String digest, @TempDir Path root)
-            throws Exception {
-        extract("format-" + format, "./swarm", root);
+    void readsEveryObjectKindFromSnapshotAndLog(
+            String fixture, int format, int kinds, String digest, @TempDir Path root) throws Exception {
+        extract(fixture, "./swarm", root);
         List<Content<?>> contents = new ArrayList<>(CONTENTS);
         if (format >= 6) {
             contents.addAll(FORMAT_6_CONTENTS);
@@ -224,6 +232,86 @@ class StoredDataTest {
         for (Content<?> content : contents) {
             content.assertStored(commits.getFirst().after(), log, store.state(), digest);
         }
+    }
+
+    @Test
+    void readsTheDeploymentHistory(@TempDir Path root) throws Exception {
+        ClusterState state = replay("format-6", root);
+
+        for (String stack : List.of("first-history", "second-history")) {
+            assertThat(state.table(Kind.STACK_UPDATE).values().stream()
+                            .filter(update -> update.getStack().equals(stack)))
+                    .extracting(
+                            StackUpdate::getNumber,
+                            StackUpdate::getPhase,
+                            StackUpdate::getVolumesList,
+                            StackUpdate::getReturnsTo,
+                            StoredDataTest::previousArgument)
+                    .containsExactlyInAnyOrder(
+                            tuple(1L, Phase.SUCCEEDED, List.of(), 0L, ""),
+                            tuple(2L, Phase.SUCCEEDED, List.of(stack + "_data"), 0L, "one"),
+                            tuple(3L, Phase.ROLLED_BACK, List.of(), 0L, ""),
+                            tuple(4L, Phase.SUCCEEDED, List.of(), 1L, "two"));
+        }
+    }
+
+    private static String previousArgument(StackUpdate update) {
+        return update.getPreviousList().stream()
+                .map(service -> service.getSpec().getTask().getContainer().getArgs(0))
+                .collect(Collectors.joining());
+    }
+
+    @Test
+    void readsTheRecordOfAReplicatedVolume(@TempDir Path root) throws Exception {
+        ClusterState state = replay("format-6-replicas", root);
+
+        assertThat(state.table(Kind.VOLUME).values()).singleElement().satisfies(volume -> {
+            ReplicaPair pair = volume.getReplication().getPair();
+            assertThat(volume.getName()).isEqualTo("notes");
+            assertThat(volume.getNodeName()).isEqualTo("pair1");
+            assertThat(volume.getReplication().getWanted()).isTrue();
+            assertThat(pair.getState()).isEqualTo(ReplicaPair.State.IN_SYNC);
+            assertThat(pair.getSizeBytes()).isGreaterThanOrEqualTo(128L << 20);
+            assertThat(pair.getSecret()).isNotEmpty();
+            assertThat(List.of(pair.getPrimaryAddress(), pair.getStandbyAddress()))
+                    .containsExactly("10.87.0.1", "10.87.0.2");
+            assertThat(state.table(Kind.NODE).values())
+                    .filteredOn(node -> node.getId().equals(pair.getStandbyId()))
+                    .extracting(node -> node.getDescription().getHostname())
+                    .containsExactly("pair2");
+        });
+    }
+
+    @Test
+    @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void reconnectsTheReplicasAndMountsTheStandby() throws IOException {
+        try (UmlLab lab = new UmlLab("sdrep", 2, false)) {
+            for (int guest : List.of(1, 2)) {
+                lab.shell(
+                                guest,
+                                "mkdir -p /var/lib/replicas; cd /var/lib/replicas; tar -xJf %s ./replica%d; mv replica? v"
+                                        .formatted(DATA.resolve("format-6-replicas.tar.xz"), guest))
+                        .expect();
+            }
+            DrbdNode primary = new DrbdNode(lab, 1);
+            DrbdNode standby = new DrbdNode(lab, 2);
+            primary.run("attach", "connect");
+            standby.run("attach", "connect");
+            standby.repeat("status", "Connected Secondary UpToDate/UpToDate");
+            standby.run("promote");
+            standby.repeat("mount", "Connected Primary UpToDate/UpToDate mounted");
+
+            assertThat(lab.shell(2, "find /var/lib/replicas/v/.mount -name file -exec cat {} +")
+                            .expect())
+                    .isEqualTo("replicated");
+        }
+    }
+
+    private static ClusterState replay(String fixture, Path root) throws Exception {
+        extract(fixture, "./swarm", root);
+        Store store = new Store();
+        RaftLogReplay.replay(raftSettings(root.resolve("swarm")), new Replayed(store));
+        return store.state();
     }
 
     private static String firstLine(ByteString pem) {

@@ -6,10 +6,7 @@ import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.UmlLab;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.Objects;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,8 +31,8 @@ final class DrbdPairTest {
     @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void everyAcknowledgedWriteSurvivesAPowerCut() throws IOException {
         try (UmlLab lab = new UmlLab("drbd", 2, false)) {
-            Guest first = new Guest(lab, 1);
-            Guest second = new Guest(lab, 2);
+            DrbdNode first = new DrbdNode(lab, 1);
+            DrbdNode second = new DrbdNode(lab, 2);
             first.run("attach", "permit", "format");
             first.repeat("mount", "StandAlone Primary UpToDate/Outdated mounted");
             second.run("attach", "connect as standby");
@@ -59,7 +56,7 @@ final class DrbdPairTest {
                     .expect();
 
             lab.control("poweron", 1);
-            first = new Guest(lab, 1);
+            first = new DrbdNode(lab, 1);
             first.run("attach", "connect as standby");
             second.run("connect");
             second.repeat("status", IN_SYNC);
@@ -71,14 +68,14 @@ final class DrbdPairTest {
         }
     }
 
-    private static void grow(UmlLab lab, Guest primary, Guest standby) {
+    private static void grow(UmlLab lab, DrbdNode primary, DrbdNode standby) {
         standby.run("allocate");
         primary.run("allocate", "grow");
         Await.untilSucceeds(() -> lab.shell(primary.number, "fallocate -l 30M " + DATA + "/large"));
     }
 
     /** DRBD lets the primary continue without asking, so the standby must remember that it is outdated. */
-    private static void breakDisk(UmlLab lab, Guest primary, Guest standby) {
+    private static void breakDisk(UmlLab lab, DrbdNode primary, DrbdNode standby) {
         lab.shell(standby.number, "chattr +i " + IMAGE).expect();
         lab.shell(primary.number, "echo more >>" + DATA + "/rows; sync").expect();
         standby.repeat("status", "Connected Secondary Diskless/UpToDate");
@@ -91,7 +88,7 @@ final class DrbdPairTest {
     }
 
     /** A primary that is cut off completes no write, and can be taken down nevertheless. */
-    private static void fence(UmlLab lab, Guest primary, Guest standby) throws IOException {
+    private static void fence(UmlLab lab, DrbdNode primary, DrbdNode standby) throws IOException {
         standby.run("disconnect");
         Process writer = lab.start(primary.number, "echo late >" + DATA + "/late; sync " + DATA + "/late");
         primary.repeat("status", "WFConnection Primary UpToDate/DUnknown frozen mounted");
@@ -100,45 +97,5 @@ final class DrbdPairTest {
         assertThat(writer.onExit().join().exitValue()).isNotZero();
         primary.run("down");
         assertThat(primary.answer("status")).isEqualTo("down");
-    }
-
-    private static final class Guest {
-        final int number;
-        private final Process process;
-
-        Guest(UmlLab lab, int number) throws IOException {
-            this.number = number;
-            this.process = lab.start(
-                    number,
-                    "cd %s; lib=target/dist/current/lib; %s/bin/java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xshare:auto"
-                                    .formatted(UmlLab.HOME, System.getProperty("java.home"))
-                            + " --enable-native-access=ALL-UNNAMED"
-                            + " -cp testing/e2e/target/test-classes$(printf :%s $lib/{engine,common,linux}-*.jar) "
-                            + String.join(" ", DrbdGuest.class.getName(), lab.address(number), lab.address(3 - number))
-                            + " 2>&1");
-        }
-
-        String answer(String command) {
-            try {
-                process.outputWriter(StandardCharsets.UTF_8)
-                        .append(command + "\n")
-                        .flush();
-                return Objects.requireNonNull(
-                        process.inputReader(StandardCharsets.UTF_8).readLine(), "the guest's program has ended");
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-
-        void run(String... commands) {
-            for (String command : commands) {
-                assertThat(answer(command)).as(command).matches("down|\\w+ (Primary|Secondary) .*");
-            }
-        }
-
-        void repeat(String command, String status) {
-            Await.untilEquals(
-                    "guest " + number + " is " + status, Duration.ofMinutes(2), status, () -> answer(command));
-        }
     }
 }

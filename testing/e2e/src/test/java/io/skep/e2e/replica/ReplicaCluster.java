@@ -26,6 +26,8 @@ final class ReplicaCluster implements AutoCloseable {
     final UmlLab lab;
     final List<Database> databases;
 
+    private final Path release;
+
     /** The state of a volume's replication. The nodes are numbers of guests, or 0. */
     record Pair(String state, int primary, int standby, long sizeBytes, String message) {
         boolean isInSync() {
@@ -34,25 +36,24 @@ final class ReplicaCluster implements AutoCloseable {
     }
 
     ReplicaCluster(String prefix, List<Database> databases) {
+        this(prefix, databases, UmlLab.HOME);
+    }
+
+    /** Boots guests that will run the daemon of this built source tree. */
+    ReplicaCluster(String prefix, List<Database> databases, Path release) {
         Shell.run(Duration.ofMinutes(30), Map.of(), List.of(DATA + "/prepare", PROGRAMS.toString()))
                 .expect();
-        this.lab = new UmlLab(prefix, GUESTS.size(), true, PROGRAMS);
+        this.lab = new UmlLab(prefix, GUESTS.size(), true, PROGRAMS, release);
+        this.release = release;
         this.databases = databases;
     }
 
     void form() {
         for (int guest : GUESTS) {
-            lab.shell(guest, """
-                    echo 'echo $$ >/run/engine.pid; SKEP_BUILT=%1$s SKEP_JAVA_HOME=%2$s DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 \
-                    exec %1$s/bin/skepd -H unix:///run/skep.sock' >/etc/engine
-                    sync
-                    """.formatted(UmlLab.HOME, System.getProperty("java.home")))
-                    .expect();
-            startDaemon(guest);
+            install(guest, release);
         }
         for (int guest : GUESTS) {
-            Await.until(
-                    "skepd has started", SETTLED, () -> docker(guest, "version").status() == 0, this::logs);
+            awaitDaemon(guest);
             docker(guest, "import " + PROGRAMS + "/image.tar ledger:1").expect();
         }
         docker(1, "swarm init --advertise-addr " + lab.address(1)).expect();
@@ -62,6 +63,31 @@ final class ReplicaCluster implements AutoCloseable {
             Shell.Result join = docker(guest, "swarm join --token " + token + " " + lab.address(1));
             Await.until("guest " + guest + " has joined", SETTLED, () -> readyManagers() == guest, join::err);
         }
+    }
+
+    private void install(int guest, Path tree) {
+        lab.shell(guest, """
+                echo 'echo $$ >/run/engine.pid; SKEP_BUILT=%1$s SKEP_JAVA_HOME=%2$s DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 \
+                exec %1$s/bin/skepd -H unix:///run/skep.sock' >/etc/engine
+                sync
+                """.formatted(tree, System.getProperty("java.home"))).expect();
+        startDaemon(guest);
+    }
+
+    private void awaitDaemon(int guest) {
+        Await.until("skepd has started", SETTLED, () -> docker(guest, "version").status() == 0, lab::logs);
+    }
+
+    /** Replaces a guest's daemon with this build's. Its containers keep running. */
+    void upgrade(int guest) {
+        stopDaemon(guest, "TERM");
+        install(guest, UmlLab.HOME);
+        awaitDaemon(guest);
+        Await.untilEquals("ready managers", SETTLED, (long) GUESTS.size(), this::readyManagers);
+    }
+
+    String version(int guest) {
+        return docker(guest, "version --format {{.Server.Version}}").expect();
     }
 
     long readyManagers() {
@@ -166,17 +192,6 @@ final class ReplicaCluster implements AutoCloseable {
 
     Pair awaitSync(String volume) {
         return Await.untilMatches(volume + " is in sync", SETTLED, () -> pair(1, volume), Pair::isInSync);
-    }
-
-    String logs() {
-        StringBuilder text = new StringBuilder();
-        for (int guest : GUESTS) {
-            List<String> lines = lab.console(guest).lines().toList();
-            text.append(lab.name(guest)).append(":\n");
-            lines.subList(Math.max(0, lines.size() - 40), lines.size())
-                    .forEach(line -> text.append(line).append('\n'));
-        }
-        return text.toString();
     }
 
     @Override

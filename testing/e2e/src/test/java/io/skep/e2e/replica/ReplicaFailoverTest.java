@@ -61,8 +61,6 @@ final class ReplicaFailoverTest {
                 growsBeforeItIsFull(cluster, first, pair.sizeBytes());
                 cluster.skep(standby, "volume replicate --undo " + VOLUME).expect();
                 writer.verify();
-            } catch (AssertionError e) {
-                throw new AssertionError(e.getMessage() + "\n" + cluster.logs(), e);
             }
         }
     }

@@ -1,0 +1,52 @@
+package io.skep.e2e.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.install.EarlierRelease;
+import io.skep.e2e.replica.ReplicaCluster.Pair;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+
+/** Three managers of release 0.4.0 are upgraded one at a time, while a client writes to a replicated volume. */
+@Tag("privileged")
+@Tag("slow")
+@EnabledOnOs(architectures = "amd64", disabledReason = "User-Mode Linux runs only on x64")
+final class ReplicaUpgradeTest {
+    private static final String VOLUME = Database.SQLITE.fullName();
+
+    @Test
+    void thePairKeepsEveryAcknowledgedRowAndStillFailsOver() {
+        try (ReplicaCluster cluster =
+                new ReplicaCluster("rup", List.of(Database.SQLITE), EarlierRelease.V0_4_0.build())) {
+            cluster.form();
+            cluster.deploy(1, "replicated", "1", "").expect();
+            Pair before = cluster.awaitSync(VOLUME);
+            int third = ReplicaCluster.GUESTS.stream()
+                    .filter(guest -> guest != before.primary() && guest != before.standby())
+                    .findFirst()
+                    .orElseThrow();
+            try (RowWriter writer = new RowWriter(cluster.lab, Database.SQLITE)) {
+                assertThat(writer.awaitWrites()).isEqualTo(before.primary());
+                for (int guest : List.of(before.standby(), before.primary(), third)) {
+                    assertThat(cluster.version(guest)).isEqualTo("0.4.0");
+                    cluster.upgrade(guest);
+                    assertThat(cluster.version(guest)).isNotEqualTo("0.4.0");
+                    cluster.awaitSync(VOLUME);
+                    writer.verify();
+                }
+
+                // A slow restart of the primary's daemon may have swapped the roles.
+                Pair after = cluster.awaitSync(VOLUME);
+                assertThat(List.of(after.primary(), after.standby()))
+                        .containsExactlyInAnyOrder(before.primary(), before.standby());
+                cluster.lab.control("poweroff", after.primary());
+                assertThat(writer.awaitWrites()).isEqualTo(after.standby());
+                writer.verify();
+            }
+            assertThat(ReplicaCluster.GUESTS)
+                    .noneMatch(guest -> cluster.lab.console(guest).contains("Split-Brain"));
+        }
+    }
+}

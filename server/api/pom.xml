@@ -92,6 +92,11 @@
       <version>5.0.0</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>property</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

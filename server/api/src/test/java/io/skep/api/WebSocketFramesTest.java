@@ -10,13 +10,12 @@ import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
 import io.netty.util.ReferenceCountUtil;
+import io.skep.property.Between;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import java.util.Arrays;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.Size;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 final class WebSocketFramesTest {
@@ -65,8 +64,8 @@ final class WebSocketFramesTest {
         return arrived;
     }
 
-    @Property(seed = "1")
-    void deliversClientFrames(@ForAll @Size(max = 300) byte[] content, @ForAll @IntRange(max = 300) int cut) {
+    @Property
+    void deliversClientFrames(@Length(max = 300) byte[] content, @Between(max = 300) int cut) {
         EmbeddedChannel channel = channel();
         byte[] frame = frame(content);
         int at = Math.min(cut, frame.length);
@@ -77,19 +76,19 @@ final class WebSocketFramesTest {
         channel.finishAndReleaseAll();
     }
 
-    @Property(seed = "1")
-    void survivesArbitraryBytes(@ForAll @Size(max = 100) byte[] bytes) {
+    @Property
+    void survivesArbitraryBytes(@Length(max = 100) byte[] bytes) {
         assertThat(send(bytes)).isLessThanOrEqualTo(bytes.length);
     }
 
-    @Property(seed = "1")
-    void corruptedFrameIsDeliveredOrClosesConnection(@ForAll @IntRange(max = 20) int at, @ForAll byte value) {
+    @Property
+    void corruptedFrameIsDeliveredOrClosesConnection(@Between(max = 20) int at, byte value) {
         byte[] frame = frame(new byte[40]);
         frame[at] = value;
         assertThat(send(frame)).isLessThanOrEqualTo(frame.length);
     }
 
-    @Example
+    @Test
     void rejectsOversizedFrameByItsHeader() {
         byte[] header = Arrays.copyOf(frame(new byte[(1 << 20) + 1]), 14);
         EmbeddedChannel channel = channel();

@@ -11,6 +11,8 @@ import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.common.ApiVersion;
+import io.skep.property.Length;
+import io.skep.property.Property;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterSpec;
 import io.skep.wire.ContainerSpec;
@@ -23,11 +25,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.Size;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,8 +38,8 @@ class JsonRoundTripTest {
     private static final String SERVICE = """
             {"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"a"%s}%s}%s}""";
 
-    @Property(tries = 300, seed = "1")
-    void serviceSpecRoundTrips(@ForAll long seed) {
+    @Property(tries = 300)
+    void serviceSpecRoundTrips(long seed) {
         ServiceSpec made = random(ServiceSpec.newBuilder(), new Random(seed), 0);
 
         String first = text(made);
@@ -58,8 +57,8 @@ class JsonRoundTripTest {
                 .isEqualTo(made.getAnnotations().getLabelsMap());
     }
 
-    @Property(tries = 100, seed = "1")
-    void clusterAndNodeSpecsRoundTrip(@ForAll long seed) {
+    @Property(tries = 100)
+    void clusterAndNodeSpecsRoundTrip(long seed) {
         NodeSpec node = random(NodeSpec.newBuilder(), new Random(seed), 0);
         String nodeText = object(
                 out -> NodeJson.write(out, Node.newBuilder().setSpec(node).build(), null));
@@ -74,8 +73,8 @@ class JsonRoundTripTest {
                 .isEqualTo(first);
     }
 
-    @Property(tries = 500, seed = "1")
-    void parsesOrRejectsArbitraryBytes(@ForAll @Size(max = 60) byte[] garbage) {
+    @Property(tries = 500)
+    void parsesOrRejectsArbitraryBytes(@Length(max = 60) byte[] garbage) {
         try {
             JsonIn.parse(garbage).text("Name");
         } catch (ApiException e) {
@@ -83,8 +82,8 @@ class JsonRoundTripTest {
         }
     }
 
-    @Property(tries = 500, seed = "1")
-    void parsesOrRejectsCorruptedServices(@ForAll long seed) {
+    @Property(tries = 500)
+    void parsesOrRejectsCorruptedServices(long seed) {
         Random random = new Random(seed);
         byte[] json = bytes(text(random(ServiceSpec.newBuilder(), random, 0)));
         for (int i = 0; i < 3; i++) {

@@ -13,10 +13,9 @@ import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.MountPoint;
+import io.skep.property.Property;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 /** Tests the JSON round trip of engine records. */
@@ -34,8 +33,8 @@ class RecordJsonTest {
         return new String(RecordJson.object(message), StandardCharsets.UTF_8);
     }
 
-    @Property(tries = 300, seed = "1")
-    void recordsRoundTrip(@ForAll long seed) {
+    @Property(tries = 300)
+    void recordsRoundTrip(long seed) {
         CreateContainer made = (CreateContainer) random(CreateContainer.newBuilder(), new Random(seed), 0);
         String first = text(made);
         CreateContainer read = create(first);

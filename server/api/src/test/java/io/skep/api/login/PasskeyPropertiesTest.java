@@ -8,6 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.control.login.DashboardSite;
+import io.skep.property.Between;
+import io.skep.property.From;
+import io.skep.property.Generator;
+import io.skep.property.Generators;
+import io.skep.property.Property;
 import io.skep.wire.Passkey;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
@@ -15,15 +20,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import java.util.function.UnaryOperator;
-import net.jqwik.api.Arbitraries;
-import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
-import net.jqwik.api.Example;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.Provide;
-import net.jqwik.api.Tag;
-import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("parser")
 final class PasskeyPropertiesTest {
@@ -43,21 +41,18 @@ final class PasskeyPropertiesTest {
         }
     }
 
-    @Provide
-    Arbitrary<Edit> edits() {
-        return Combinators.combine(
-                        Arbitraries.randomValue(random -> random.nextInt(1000)),
-                        Arbitraries.of(0, 1, 1, 1, 2, 1000),
-                        Arbitraries.strings().withCharRange('\0', '\u00ff').ofMaxLength(2))
-                .as(Edit::new);
+    Generator<Edit> edits() {
+        return random -> new Edit(
+                random.nextInt(1000),
+                Generators.of(0, 1, 1, 1, 2, 1000).next(random),
+                Generators.characters(0, 0xff).joined(0, 2).next(random));
     }
 
-    @Provide
-    Arbitrary<SoftwarePasskey> devices() throws GeneralSecurityException {
+    Generator<SoftwarePasskey> devices() throws GeneralSecurityException {
         KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
         // The smallest key is the quickest.
         rsa.initialize(512);
-        return Arbitraries.of(
+        return Generators.of(
                 new SoftwarePasskey(),
                 new SoftwarePasskey(KeyPairGenerator.getInstance("Ed25519").generateKeyPair(), -8, "Ed25519"),
                 new SoftwarePasskey(rsa.generateKeyPair(), -257, "SHA256withRSA"));
@@ -84,8 +79,8 @@ final class PasskeyPropertiesTest {
         assertThat(e.status()).as(e.getMessage()).isIn(400, 403);
     }
 
-    @Property(seed = "1", tries = 30)
-    void acceptsOnlyVerifiedUsersAndReadsTheirCounter(@ForAll byte flags, @ForAll int counter) throws Exception {
+    @Property(tries = 30)
+    void acceptsOnlyVerifiedUsersAndReadsTheirCounter(byte flags, int counter) throws Exception {
         SoftwarePasskey device = new SoftwarePasskey();
         Passkey passkey = verifier.registration(SITE, respond(device, "create"));
         device.counter = counter;
@@ -99,9 +94,9 @@ final class PasskeyPropertiesTest {
         }
     }
 
-    @Property(seed = "1", tries = 150)
+    @Property(tries = 150)
     void rejectsAnyEditOfAnAssertion(
-            @ForAll("devices") SoftwarePasskey device, @ForAll @IntRange(max = 3) int field, @ForAll("edits") Edit edit)
+            @From("devices") SoftwarePasskey device, @Between(max = 3) int field, @From("edits") Edit edit)
             throws Exception {
         Passkey passkey = verifier.registration(SITE, respond(device, "create"));
         String name = List.of("ClientData", "AuthenticatorData", "Signature", "CredentialID")
@@ -112,9 +107,9 @@ final class PasskeyPropertiesTest {
     }
 
     /** Nothing signs a registration, so an edit may leave it valid. Logging in with its key must not crash either. */
-    @Property(seed = "1", tries = 150)
+    @Property(tries = 150)
     void anEditedRegistrationFailsOnlyWithAClientError(
-            @ForAll("devices") SoftwarePasskey device, @ForAll @IntRange(max = 3) int field, @ForAll("edits") Edit edit)
+            @From("devices") SoftwarePasskey device, @Between(max = 3) int field, @From("edits") Edit edit)
             throws Exception {
         String name = List.of("PublicKey", "PublicKey", "ClientData", "AuthenticatorData")
                 .get(field);
@@ -128,9 +123,8 @@ final class PasskeyPropertiesTest {
     }
 
     /** Valid DER, so that the key reaches the parser of its algorithm. */
-    @Property(seed = "1", tries = 40)
-    void rejectsAnEd25519KeyOfAnotherLength(@ForAll @IntRange(max = 40) int length, @ForAll Random random)
-            throws Exception {
+    @Property(tries = 40)
+    void rejectsAnEd25519KeyOfAnotherLength(@Between(max = 40) int length, Random random) throws Exception {
         byte[] point = new byte[length == 32 ? 0 : length];
         random.nextBytes(point);
         String key = "0" + (char) (point.length + 10) + "0\5\6\3+ep\3" + (char) (point.length + 1) + "\0"
@@ -142,7 +136,7 @@ final class PasskeyPropertiesTest {
         assertRejected(() -> verifier.registration(SITE, response));
     }
 
-    @Example
+    @Test
     void rejectsOversizedFields() throws Exception {
         SoftwarePasskey device = new SoftwarePasskey();
         for (JsonIn response : List.of(

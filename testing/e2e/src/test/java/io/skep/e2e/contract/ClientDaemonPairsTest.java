@@ -10,9 +10,7 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -36,12 +34,14 @@ class ClientDaemonPairsTest {
     @Test
     void allPairsHaveTheEffectsOfTheRelease() throws Exception {
         Future<List<Effect>> released;
-        Map<String, Future<List<Effect>>> others = new LinkedHashMap<>();
+        Future<List<Effect>> oldClient;
+        Future<List<Effect>> oldDaemon;
+        Future<List<Effect>> current;
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             released = threads.submit(owner(1, RELEASE::skep, RELEASE.skepd())::run);
-            others.put("old client, new daemon", threads.submit(owner(2, RELEASE::skep, EngineKind.skepd())::run));
-            others.put("new client, old daemon", threads.submit(owner(3, LabHost::skep, RELEASE.skepd())::run));
-            others.put("new client, new daemon", threads.submit(owner(4, LabHost::skep, EngineKind.skepd())::run));
+            oldClient = threads.submit(owner(2, RELEASE::skep, EngineKind.skepd())::run);
+            oldDaemon = threads.submit(owner(3, LabHost::skep, RELEASE.skepd())::run);
+            current = threads.submit(owner(4, LabHost::skep, EngineKind.skepd())::run);
         }
 
         // Four pairs that fail alike must not pass.
@@ -72,22 +72,46 @@ class ClientDaemonPairsTest {
                 remove with volumes, exit 0:
                 """.lines().toList());
 
+        assertThat(differences(oldDaemon.get(), expected))
+                .as("new client, old daemon")
+                .isEmpty();
+        assertThat(differences(oldClient.get(), withRemovalsInTheHistory(expected)))
+                .as("old client, new daemon")
+                .isEmpty();
+        assertThat(differences(current.get(), withRemovalsInTheHistory(expected)))
+                .as("new client, new daemon")
+                .isEmpty();
+    }
+
+    /** Applies the one intended difference: since 0.5.0, the removal of a stack has a number like a deployment. */
+    private static List<Effect> withRemovalsInTheHistory(List<Effect> released) {
+        List<Effect> effects = new ArrayList<>(released);
+        int removal = released.stream().map(Effect::step).toList().indexOf("remove");
+        for (int i = removal; i < effects.size(); i++) {
+            List<String> history = new ArrayList<>(released.get(i).history());
+            history.removeIf(line -> line.matches("Current=.*|Number=7 .*"));
+            int newest = 7 + i - removal;
+            history.add("Current=" + newest);
+            for (int number = 7; number <= newest; number++) {
+                history.add("Number=" + number
+                        + " Phase=succeeded Plain=true Services=[notes_app] Volumes=[] ReturnsTo=null CanReturn=false");
+            }
+            effects.set(i, released.get(i).withHistory(history));
+        }
+        return effects;
+    }
+
+    private static List<String> differences(List<Effect> actual, List<Effect> expected) {
         List<String> differences = new ArrayList<>();
-        for (Map.Entry<String, Future<List<Effect>>> pair : others.entrySet()) {
-            for (int i = 0; i < expected.size(); i++) {
-                List<String> before = expected.get(i).lines();
-                List<String> after = pair.getValue().get().get(i).lines();
-                if (!after.equals(before)) {
-                    differences.add("%n%s, %s: %s instead of %s"
-                            .formatted(
-                                    pair.getKey(),
-                                    expected.get(i).step(),
-                                    without(after, before),
-                                    without(before, after)));
-                }
+        for (int i = 0; i < expected.size(); i++) {
+            List<String> added = without(actual.get(i).lines(), expected.get(i).lines());
+            List<String> lost = without(expected.get(i).lines(), actual.get(i).lines());
+            if (!added.isEmpty() || !lost.isEmpty()) {
+                differences.add(
+                        "%n%s: %s instead of %s".formatted(expected.get(i).step(), added, lost));
             }
         }
-        assertThat(differences).isEmpty();
+        return differences;
     }
 
     private static List<String> without(List<String> lines, List<String> others) {

@@ -26,6 +26,10 @@ final class OwnerSteps {
     /** @param data what the app sees: its version, secret, shipped files, and the rows in its two volumes */
     record Effect(
             String step, int exitCode, String data, List<String> specs, List<String> history, List<String> volumes) {
+        Effect withHistory(List<String> other) {
+            return new Effect(step, exitCode, data, specs, other, volumes);
+        }
+
         List<String> lines() {
             return Stream.of(List.of("exit code " + exitCode, data), specs, history, volumes)
                     .flatMap(List::stream)
@@ -155,7 +159,7 @@ final class OwnerSteps {
     private String normalized(String text) {
         return text.replace(project.toString(), "PROJECT")
                 .replaceAll("\\b[a-z0-9]{25}\\b", "ID")
-                .replaceAll("\\d{8}T\\d{6}Z", "TIME");
+                .replaceAll("\\d{8}T\\d{6}Z|(?<=revision = )\\d{10}", "TIME");
     }
 
     private String inApp(String command) {

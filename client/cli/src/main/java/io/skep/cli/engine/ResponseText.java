@@ -1,17 +1,12 @@
 package io.skep.cli.engine;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.common.JsonView;
 import java.time.Instant;
 import java.util.List;
 
 /** Formats the fields that the responses of several command groups share. */
 public final class ResponseText {
     private ResponseText() {}
-
-    public static void printWarnings(CommandContext terminal, JsonView response) {
-        printWarnings(terminal, response.strings("Warnings"));
-    }
 
     public static void printWarnings(CommandContext terminal, List<String> warnings) {
         warnings.forEach(warning -> terminal.err().println("WARNING: " + JsonFields.printable(warning)));

@@ -21,15 +21,6 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaStatus {
     private ReplicaStatus() {}
 
-    /** Returns the status of the standby's copy: "in sync", "syncing" or "outdated". */
-    public static String ofStandby(VolumeRecord volume) {
-        ReplicaPair pair = Replicas.pair(volume);
-        if (Replicas.isInSync(volume)) {
-            return "in sync";
-        }
-        return pair.getState() == State.SYNCING ? "syncing" : "outdated";
-    }
-
     /** Returns what the cluster is doing about a volume's replication, or why it cannot. */
     public static String describe(ClusterState state, VolumeRecord volume) {
         VolumeReplication replication = volume.getReplication();

@@ -5,16 +5,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpRequest;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.dashboard.AppLoginLink;
+import io.skep.apitypes.dashboard.LoginClient;
+import io.skep.apitypes.dashboard.SessionCalls;
+import io.skep.apitypes.dashboard.SessionReference;
+import io.skep.apitypes.dashboard.StartedSession;
+import io.skep.apitypes.json.JsonEncoder;
+import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import io.skep.http.EngineConnection;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -58,30 +67,36 @@ final class SessionAuthenticator implements BrowserPolicy {
                 // A Compose file is parsed before the first request to the daemon.
                 attach(request).close();
             }
-            return switch (request.method().name() + " " + path) {
-                case "POST /login/challenge" -> new Login(new String(forward(request), UTF_8), "");
-                case "POST /login/register", "POST /login/passkey" -> {
-                    JsonView started = JsonView.read(forward(request));
-                    yield withCookie(started.text("Session"), started.number("LifetimeSeconds"));
-                }
-                case "POST /login/self", "POST /login/app" -> {
-                    Map<String, @Nullable Object> body =
-                            new HashMap<>(JsonView.read(ByteBufUtil.getBytes(request.content()))
-                                    .fields());
-                    body.put("Session", token(request));
-                    yield new Login(
-                            new String(daemon().download(post(path, request).withJson(body)), UTF_8), "");
-                }
-                case "POST /login/logout" -> {
-                    daemon().send(withSession(path, request));
-                    yield withCookie("", 0);
-                }
-                default -> route;
-            };
+            return Objects.requireNonNullElse(serveLogin(request), route);
+        } catch (JsonMismatchException e) {
+            return new Denied(400, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             return new Denied(
                     e instanceof ApiStatusException error ? error.status() : 502, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Serves a request of the login page, whose routes are those of the daemon. Returns null for any other. */
+    private @Nullable Login serveLogin(FullHttpRequest request) throws IOException {
+        String route = request.method().name() + " " + request.uri();
+        if (route.equals(SessionCalls.CHALLENGE.name())) {
+            return withJson(forward(SessionCalls.CHALLENGE, request));
+        } else if (route.equals(SessionCalls.REGISTER.name())) {
+            return withCookie(forward(SessionCalls.REGISTER, request));
+        } else if (route.equals(SessionCalls.LOG_IN.name())) {
+            return withCookie(forward(SessionCalls.LOG_IN, request));
+        } else if (route.equals(SessionCalls.SELF.name())) {
+            return withJson(daemon().call(withSession(SessionCalls.SELF, request)));
+        } else if (route.equals(SessionCalls.OPEN_APP.name())) {
+            AppLoginLink.Request app =
+                    SessionCalls.OPEN_APP.request().read(JsonView.read(ByteBufUtil.getBytes(request.content())));
+            return withJson(
+                    daemon().call(call(SessionCalls.OPEN_APP, request).withBody(app.withSession(token(request)))));
+        } else if (route.equals(SessionCalls.LOG_OUT.name())) {
+            daemon().call(withSession(SessionCalls.LOG_OUT, request));
+            return withCookie("", 0);
+        }
+        return null;
     }
 
     @Override
@@ -94,6 +109,14 @@ final class SessionAuthenticator implements BrowserPolicy {
         }
     }
 
+    private static Login withJson(Record response) {
+        return new Login(JsonText.compact(JsonEncoder.object(response)), "");
+    }
+
+    private static Login withCookie(StartedSession started) {
+        return withCookie(started.session(), started.lifetimeSeconds());
+    }
+
     private static Login withCookie(String token, long lifetimeSeconds) {
         return new Login(
                 "{}",
@@ -102,7 +125,7 @@ final class SessionAuthenticator implements BrowserPolicy {
 
     /** Opens a connection with the permissions of the request's session. */
     private EngineConnection attach(HttpRequest request) throws IOException {
-        ApiRequest attach = withSession("/login/attach", request);
+        ApiRequest attach = ApiRequest.of(withSession(SessionCalls.ATTACH, request));
         EngineConnection connection = dialer.dial();
         try {
             var _ = daemon().stream(connection, attach).readBody(LIMITS.responseBytesMax());
@@ -113,13 +136,15 @@ final class SessionAuthenticator implements BrowserPolicy {
         }
     }
 
-    private byte[] forward(FullHttpRequest request) throws IOException {
+    /** The body is not parsed here, so that the daemon limits and audits every attempt. */
+    private <R> R forward(ApiRoute<LoginClient, ?, R> route, FullHttpRequest request) throws IOException {
         ByteBuffer body = ByteBuffer.wrap(ByteBufUtil.getBytes(request.content()));
-        return daemon().download(post(request.uri(), request).withBody("application/json", body));
+        return daemon().call(call(route, request), sent -> sent.withBody("application/json", body));
     }
 
-    private static ApiRequest withSession(String path, HttpRequest request) throws ApiStatusException {
-        return post(path, request).withJson(Map.of("Session", token(request)));
+    private static <R> RouteCall<LoginClient, SessionReference, R> withSession(
+            ApiRoute<LoginClient, SessionReference, R> route, HttpRequest request) throws ApiStatusException {
+        return call(route, request).withBody(new SessionReference(token(request)));
     }
 
     private static String token(HttpRequest request) throws ApiStatusException {
@@ -129,9 +154,8 @@ final class SessionAuthenticator implements BrowserPolicy {
     }
 
     /** Only the proxy can connect, and it replaces the header with the client's address. */
-    private static ApiRequest post(String path, HttpRequest request) {
-        return ApiRequest.of(
-                "POST", path + "?client=" + ApiRequest.encode(request.headers().get("X-Forwarded-For", "")));
+    private static <B, R> RouteCall<LoginClient, B, R> call(ApiRoute<LoginClient, B, R> route, HttpRequest request) {
+        return route.at().withQuery(new LoginClient(request.headers().get("X-Forwarded-For", "")));
     }
 
     /** A client runs one request at a time, so each request gets its own. */

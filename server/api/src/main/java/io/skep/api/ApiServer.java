@@ -42,6 +42,7 @@ import io.skep.api.backend.HostPlatform;
 import io.skep.api.distribution.RegistryListener;
 import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
+import io.skep.apitypes.access.AccessRoutes;
 import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.certs.tls.BulkTuner;
 import io.skep.common.ApiVersion;
@@ -184,7 +185,7 @@ public final class ApiServer implements AutoCloseable {
     /** A client's next command may connect to the port or socket that its request has just enabled. */
     private Router updatingListeners(Router router) {
         router.after(RegistryRoutes.CHANGE.method(), RegistryRoutes.CHANGE.pattern(), registryListener::update);
-        router.after("POST", "/skep/access", scoped::update);
+        router.after(AccessRoutes.CHANGE.method(), AccessRoutes.CHANGE.pattern(), scoped::update);
         return router;
     }
 

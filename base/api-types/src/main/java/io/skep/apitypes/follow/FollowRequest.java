@@ -38,4 +38,13 @@ public record FollowRequest(
         @JsonName("SSHKey") String sshKey,
         @JsonName("SSHKnownHosts") String sshKnownHosts,
         String envFile,
-        Map<String, String> registryLogins) {}
+        Map<String, String> registryLogins) {
+    /** Managers below this feature level ignore {@code ComposeFiles}, and deploy the default files. */
+    public static final int COMPOSE_FILES_LEVEL = 6;
+
+    /** Omits the credentials. */
+    @Override
+    public String toString() {
+        return "git source with branch " + branch;
+    }
+}

@@ -42,6 +42,23 @@ public record ProxyDetails(
         List<String> nodes,
         List<Route> routes,
         List<StatusEntry> findings) {
+    public static final ProxyDetails UNCONFIGURED = new ProxyDetails(
+            false,
+            0,
+            0,
+            0,
+            TunnelSettings.CLOSED,
+            List.of(),
+            "",
+            List.of(),
+            List.of(),
+            "",
+            false,
+            false,
+            List.of(),
+            List.of(),
+            List.of());
+
     /**
      * A name and path that the proxy serves.
      *

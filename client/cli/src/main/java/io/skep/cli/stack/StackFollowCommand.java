@@ -35,7 +35,6 @@ import picocli.CommandLine.Parameters;
         footer = {"skep stack follow shop https://git.example.org/home/shop.git --token-file token"},
         mixinStandardHelpOptions = true)
 final class StackFollowCommand implements Callable<Integer> {
-    private static final int COMPOSE_FILES_LEVEL = 6;
 
     private final CommandContext terminal;
 
@@ -140,7 +139,7 @@ final class StackFollowCommand implements Callable<Integer> {
         FollowedStackClient stack = new FollowedStackClient(daemon.api(), name);
         // An older manager would ignore the field, and deploy the default files.
         if (!composeFiles.isEmpty()) {
-            ManagerFeatures.require(stack.api(), COMPOSE_FILES_LEVEL, "--compose-file");
+            ManagerFeatures.require(stack.api(), FollowRequest.COMPOSE_FILES_LEVEL, "--compose-file");
         }
         long known = stack.lastFinished();
         if (stack.api().call(FollowRoutes.FOLLOW.at(name).withBody(settings)).change() == PutResult.Change.UNCHANGED) {

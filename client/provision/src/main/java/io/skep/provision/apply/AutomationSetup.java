@@ -1,9 +1,22 @@
 package io.skep.provision.apply;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.DryRunQuery;
+import io.skep.apitypes.None;
+import io.skep.apitypes.PutResult;
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.follow.FollowRequest;
+import io.skep.apitypes.follow.FollowRoutes;
+import io.skep.apitypes.follow.FollowedStackDetails;
+import io.skep.apitypes.notification.ChannelSummary;
+import io.skep.apitypes.notification.NotificationRoutes;
+import io.skep.apitypes.registry.RegistryChange;
+import io.skep.apitypes.registry.RegistryOverview;
+import io.skep.apitypes.registry.RegistryRoutes;
+import io.skep.apitypes.update.ImageUpdateRoutes;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
+import io.skep.http.ManagerFeatures;
 import io.skep.provision.inventory.ApiSettings;
 import io.skep.provision.inventory.AutomationSections;
 import io.skep.provision.plan.ClusterPlan;
@@ -15,6 +28,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +38,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AutomationSetup {
     private static final int FEATURE_LEVEL = 5;
-    private static final String REGISTRY = "/skep/registry";
-    private static final long REGISTRY_PORT = 5000;
 
-    private record Change(String description, ApiRequest request) {}
+    private static final int REGISTRY_PORT = 5000;
+
+    private record Change(String description, RouteCall<?, ?, ?> request) {}
 
     private final @Nullable ApiClient api;
     private final boolean prune;
@@ -88,6 +102,13 @@ public final class AutomationSetup {
                 () -> isSupported(manager)
                         ? ""
                         : "a manager is too old for registry, notifications, updates and stacks; upgrade it with a newer package");
+        if (namesComposeFiles(wanted)) {
+            HostTasks.await(
+                    timeout,
+                    () -> ignoresComposeFiles(manager)
+                            ? "a manager is too old for compose-files; upgrade it with a newer package"
+                            : "");
+        }
         AutomationSetup setup = new AutomationSetup(manager, prune);
         setup.compare(wanted);
         if (!setup.problems.isEmpty()) {
@@ -95,7 +116,7 @@ public final class AutomationSetup {
         }
         for (Change change : setup.changes) {
             try {
-                manager.send(change.request());
+                manager.call(change.request());
             } catch (ApiStatusException e) {
                 throw new IOException("failed to " + change.description() + ": " + e.getMessage(), e);
             }
@@ -106,7 +127,22 @@ public final class AutomationSetup {
     }
 
     private static boolean isSupported(ApiClient manager) throws IOException {
-        return manager.find("/skep/features").number("Level") >= FEATURE_LEVEL;
+        return ManagerFeatures.level(manager) >= FEATURE_LEVEL;
+    }
+
+    private static boolean namesComposeFiles(AutomationSections wanted) throws IOException {
+        if (wanted.stacks() != null) {
+            for (ApiSettings<FollowRequest> stack : wanted.stacks().values()) {
+                if (!stack.request().composeFiles().isEmpty()) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private static boolean ignoresComposeFiles(ApiClient manager) throws IOException {
+        return ManagerFeatures.level(manager) < FollowRequest.COMPOSE_FILES_LEVEL;
     }
 
     /** Stacks come last, so that their first deployment finds the registry, and can report a failure. */
@@ -115,31 +151,43 @@ public final class AutomationSetup {
             compareRegistry(wanted.registry());
         }
         if (wanted.notifications() != null) {
-            compareAll("/skep/notifications", "the notification channel ", wanted.notifications());
+            compareAll(
+                    names(NotificationRoutes.LIST, ChannelSummary::name),
+                    NotificationRoutes.PUT,
+                    NotificationRoutes.REMOVE,
+                    "the notification channel ",
+                    wanted.notifications());
         }
         if (wanted.updates() != null) {
-            compareOne("/skep/updates/defaults", "the defaults of image updates", wanted.updates());
+            compareOne(ImageUpdateRoutes.SET_DEFAULTS.at(), "the defaults of image updates", wanted.updates());
         }
         if (wanted.stacks() != null) {
-            compareAll("/skep/followed-stacks", "the git source of stack ", wanted.stacks());
+            compareAll(
+                    names(FollowRoutes.LIST, FollowedStackDetails::name),
+                    FollowRoutes.FOLLOW,
+                    FollowRoutes.UNFOLLOW,
+                    "the git source of stack ",
+                    wanted.stacks());
         }
     }
 
     private void compareRegistry(boolean enabled) throws IOException {
-        JsonView current = registry();
-        if (current.flag("Enabled") != enabled) {
+        RegistryOverview current = registry();
+        if ((current != null && current.enabled()) != enabled) {
             changes.add(new Change(
                     (enabled ? "start" : "stop") + " the cluster registry",
-                    ApiRequest.post(REGISTRY, Map.of("Enabled", enabled, "Port", port(current)))));
+                    RegistryRoutes.CHANGE
+                            .at()
+                            .withBody(new RegistryChange(enabled, port(current), null, null, false, null))));
         }
     }
 
-    private JsonView registry() throws IOException {
-        return api == null ? JsonView.EMPTY : api.find(REGISTRY);
+    private @Nullable RegistryOverview registry() throws IOException {
+        return api == null ? null : api.find(RegistryRoutes.STATUS.at());
     }
 
-    private static long port(JsonView registry) {
-        return registry.number("Port") == 0 ? REGISTRY_PORT : registry.number("Port");
+    private static int port(@Nullable RegistryOverview registry) {
+        return registry == null || registry.port() == 0 ? REGISTRY_PORT : registry.port();
     }
 
     private void checkRegistryPort(List<HostPlan> hosts) throws IOException {
@@ -151,35 +199,46 @@ public final class AutomationSetup {
                         + " program, or choose another port with skep registry up --port PORT"));
     }
 
-    private void compareAll(String path, String noun, Map<String, ApiSettings> wanted) throws IOException {
-        for (JsonView existing : api == null ? List.<JsonView>of() : api.list(path)) {
-            String name = existing.text("Name");
+    private <T> List<String> names(ApiRoute<None, None, List<T>> list, Function<T, String> name) throws IOException {
+        return api == null ? List.of() : api.call(list.at()).stream().map(name).toList();
+    }
+
+    private <B> void compareAll(
+            List<String> existing,
+            ApiRoute<DryRunQuery, B, PutResult> put,
+            ApiRoute<None, None, None> remove,
+            String noun,
+            Map<String, ApiSettings<B>> wanted)
+            throws IOException {
+        for (String name : existing) {
             if (wanted.containsKey(name)) {
                 continue;
             }
             if (prune) {
-                changes.add(new Change(
-                        "remove " + noun + name, ApiRequest.of("DELETE", path + "/" + ApiRequest.encode(name))));
+                changes.add(new Change("remove " + noun + name, remove.at(name)));
             } else {
                 warnings.add(noun + name + " is not in the file; add it, or remove it with skep cluster apply --prune");
             }
         }
-        for (Map.Entry<String, ApiSettings> entry : wanted.entrySet()) {
-            compareOne(path + "/" + entry.getKey(), noun + entry.getKey(), entry.getValue());
+        for (Map.Entry<String, ApiSettings<B>> entry : wanted.entrySet()) {
+            compareOne(put.at(entry.getKey()), noun + entry.getKey(), entry.getValue());
         }
     }
 
-    private void compareOne(String path, String subject, ApiSettings settings) throws IOException {
-        Map<String, Object> request = settings.request();
+    private <B> void compareOne(RouteCall<DryRunQuery, B, PutResult> put, String subject, ApiSettings<B> settings)
+            throws IOException {
+        RouteCall<DryRunQuery, B, PutResult> request = put.withBody(settings.request());
         try {
-            String change = api == null
-                    ? "created"
-                    : api.send(ApiRequest.of("PUT", path + "?dryRun=true").withJson(request))
-                            .text("Change");
-            if (!change.equals("unchanged")) {
-                changes.add(new Change(
-                        (change.equals("created") ? "add " : "change ") + subject,
-                        ApiRequest.of("PUT", path).withJson(request)));
+            PutResult.Change change = api == null
+                    ? PutResult.Change.CREATED
+                    : api.call(request.withQuery(new DryRunQuery(true))).change();
+            // A manager finds no difference in a field that it ignores.
+            boolean ignored = api != null
+                    && request.body() instanceof FollowRequest stack
+                    && !stack.composeFiles().isEmpty()
+                    && ignoresComposeFiles(api);
+            if (change != PutResult.Change.UNCHANGED || ignored) {
+                changes.add(new Change((change == PutResult.Change.CREATED ? "add " : "change ") + subject, request));
             }
         } catch (ApiStatusException e) {
             problems.add(settings.position() + ": the cluster rejects " + subject + ": " + e.getMessage());

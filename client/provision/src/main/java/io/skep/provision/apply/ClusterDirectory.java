@@ -1,5 +1,8 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.StateBackupRequest;
+import io.skep.apitypes.backup.StateBackupRoutes;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.PrivateFiles;
@@ -22,7 +25,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +47,9 @@ public record ClusterDirectory(Path path) {
     /** Records the cluster's ID and its backup repository, which a restore needs when no manager is left to ask. */
     public void remember(ApiClient manager) throws IOException {
         Files.writeString(path.resolve(CLUSTER_ID), manager.get("/swarm").text("ID"));
-        Files.writeString(path.resolve(REPOSITORY), manager.find("/skep/backup").text("Location"));
+        Files.writeString(
+                path.resolve(REPOSITORY),
+                manager.findOrEmpty(BackupRoutes.STATUS.at()).location());
     }
 
     /** Returns the recorded ID of the cluster, or an empty string. */
@@ -92,9 +96,10 @@ public record ClusterDirectory(Path path) {
         byte[] encrypted;
         try {
             encrypted = manager.api()
-                    .download(ApiRequest.post(
-                            "/skep/backup/state",
-                            Map.of("Recipients", List.of(key.publicKey().text()))));
+                    .download(ApiRequest.of(StateBackupRoutes.CREATE
+                            .at()
+                            .withBody(new StateBackupRequest(
+                                    List.of(key.publicKey().text())))));
             if (new AgeFile(encrypted).decrypt(List.of(key)) == null) {
                 throw new IOException("the manager encrypted the backup to another key");
             }

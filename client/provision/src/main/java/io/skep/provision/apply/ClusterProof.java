@@ -1,6 +1,7 @@
 package io.skep.provision.apply;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
@@ -92,7 +93,7 @@ public final class ClusterProof {
     public ProofReport test(Observation observed, String windowsImage, boolean failover) throws IOException {
         List<ProbeHost> all = readyHosts(observed);
         try {
-            JsonView proxy = hosts.manager().api().find(ProxySetup.PATH);
+            ProxyDetails proxy = hosts.manager().api().findOrEmpty(HttpsProxyRoutes.STATUS.at());
             List<ProbeTask> tasks = start(all, windowsImage, spec -> {
                 spec.addVolume(Map.of(SkepLabel.VOLUME, "ephemeral"));
                 NodeProof.routeName(proxy, spec.name()).ifPresent(spec::addRoute);
@@ -201,7 +202,7 @@ public final class ClusterProof {
         return !"none".equals(host.facts().daemon().setting("engine"));
     }
 
-    private void checkNodes(List<ProbeTask> tasks, JsonView proxy) throws IOException {
+    private void checkNodes(List<ProbeTask> tasks, ProxyDetails proxy) throws IOException {
         Map<ProbeTask, NodeProof> responding = new ConcurrentHashMap<>();
         fail(Check.TASK, ProbeTask::node, HostTasks.parallel(tasks, task -> {
             progress.status(task.node().name(), "testing ports, names, the overlay network, a volume and the proxy");
@@ -212,7 +213,8 @@ public final class ClusterProof {
                 node.checkVolume();
             }
             node.checkProxy(
-                    proxy, () -> hosts.manager().api().get("/skep/proxy/ca").text("Certificate"));
+                    proxy,
+                    () -> hosts.manager().api().call(HttpsProxyRoutes.CA.at()).certificate());
             progress.status(task.node().name(), "tested");
         }));
         progress.status(ProofReport.CLUSTER, "measuring the links");

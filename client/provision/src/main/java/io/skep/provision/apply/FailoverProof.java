@@ -2,7 +2,13 @@ package io.skep.provision.apply;
 
 import static io.skep.provision.apply.ProofWaiter.require;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.address.AddressRoutes;
+import io.skep.apitypes.address.AddressStatus;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.volume.MoveDetails;
+import io.skep.apitypes.volume.ReplicationDetails;
+import io.skep.apitypes.volume.VolumeMoveRoutes;
+import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.provision.apply.ProofReport.Check;
@@ -108,28 +114,29 @@ final class FailoverProof {
     }
 
     private void moveAddress() throws IOException {
-        JsonView status = manager().find(FloatingAddressSetup.PATH);
-        String address = status.text("Address");
-        if (address.isEmpty() || status.list("Managers").size() < 3) {
+        AddressStatus status = manager().findOrEmpty(AddressRoutes.STATUS.at());
+        String address = status.address();
+        if (address.isEmpty() || status.managers().size() < 3) {
             // With two, the restart would take the quorum with it.
             skip(Check.ADDRESS, address.isEmpty() ? "no floating address is set" : "needs three managers");
             return;
         }
         progress.status(ProofReport.CLUSTER, "moving the floating address");
         // A standby is on the address's LAN.
-        ProbeHost client = host(waiter.retry(() -> addressManager("standby")));
+        ProbeHost client = host(waiter.retry(() -> addressManager(AddressStatus.State.STANDBY)));
         restart(
                 Check.ADDRESS,
-                () -> addressManager("holder"),
+                () -> addressManager(AddressStatus.State.HOLDER),
                 () -> tasks.getFirst().ask(client, address, "name"));
     }
 
-    private String addressManager(String state) throws IOException {
-        return manager().get(FloatingAddressSetup.PATH).list("Managers").stream()
-                .filter(each -> each.text("State").equals(state))
+    private String addressManager(AddressStatus.State state) throws IOException {
+        return manager().call(AddressRoutes.STATUS.at()).managers().stream()
+                .filter(each -> each.state() == state)
                 .findFirst()
-                .orElseThrow(() -> new IOException("the address has no " + state + "; see skep address status"))
-                .text("ID");
+                .orElseThrow(() ->
+                        new IOException("the address has no " + JsonEnums.name(state) + "; see skep address status"))
+                .id();
     }
 
     /** Restarts the daemon of the manager that has a role, and waits until it is back, also after a cancellation. */
@@ -201,11 +208,13 @@ final class FailoverProof {
         }
         progress.status(ProofReport.CLUSTER, "replicating a test volume");
         ProbeTask task = startWithReplicatedVolume(capable);
-        String volume = "/skep/volumes/" + task.service();
+        String volume = task.service();
         String standby = waiter.retry(() -> {
-            JsonView pair = manager().get(volume + "/replication");
-            require(pair.text("State").equals("in-sync"), "the test volume is not in sync: " + pair.text("Message"));
-            return pair.text("StandbyID");
+            ReplicationDetails pair = manager().call(VolumeReplicationRoutes.INSPECT.at(volume));
+            require(
+                    pair.state() == ReplicationDetails.State.IN_SYNC,
+                    "the test volume is not in sync: " + pair.message());
+            return pair.standbyId();
         });
         var _ = waiter.retry(task::writeVolume);
         progress.status(ProofReport.CLUSTER, "moving the test volume");
@@ -214,7 +223,8 @@ final class FailoverProof {
                 task.node().facts().nodeId(),
                 () -> services.runningTask(task.service()).text("NodeID"),
                 task::verifyVolume,
-                () -> manager().post(volume + "/move", Map.of("Node", standby)));
+                () -> manager()
+                        .call(VolumeMoveRoutes.START.at(volume).withBody(new MoveDetails.Request(standby, null))));
         var _ = waiter.retry(task::writeVolume);
     }
 

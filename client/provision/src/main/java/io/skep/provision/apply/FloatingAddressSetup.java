@@ -1,7 +1,10 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.address.AddressRequest;
+import io.skep.apitypes.address.AddressRoutes;
 import io.skep.common.Subnet;
 import io.skep.http.ApiClient;
+import io.skep.http.ManagerFeatures;
 import io.skep.http.PendingSettings;
 import io.skep.provision.host.LinuxHost;
 import io.skep.provision.plan.ClusterPlan;
@@ -9,11 +12,9 @@ import io.skep.provision.plan.HostPlan;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /** Sets the floating address of a cluster file, and waits until a manager holds it. */
 final class FloatingAddressSetup {
-    static final String PATH = "/skep/address";
 
     private static final int FEATURE_LEVEL = 5;
 
@@ -61,15 +62,15 @@ final class FloatingAddressSetup {
         // A node reports its new feature level a moment after its restart.
         HostTasks.await(
                 timeout,
-                () -> manager.find("/skep/features").number("Level") >= FEATURE_LEVEL
+                () -> ManagerFeatures.level(manager) >= FEATURE_LEVEL
                         ? ""
                         : "a manager is too old for floating-address; upgrade it with a newer package");
-        manager.post(PATH, Map.of("Address", address));
+        manager.call(AddressRoutes.SET.at().withBody(new AddressRequest(address)));
         PendingSettings.await(manager, "address")
                 .forEach(warning -> progress.note("warning: floating address: " + warning));
         HostTasks.await(
                 timeout,
-                () -> manager.get(PATH).text("Holder").isEmpty()
+                () -> manager.call(AddressRoutes.STATUS.at()).holder().isEmpty()
                         ? "no manager holds the floating address; see skep address status"
                         : "");
         progress.status("cluster", "has the floating address " + address);

@@ -1,5 +1,13 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.address.AddressRoutes;
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumePolicyStatus;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
@@ -36,19 +44,22 @@ public record ManagerApi(ApiClient api) {
                 }
             }
         }
-        List<JsonView> volumes = volumes();
+        List<VolumeDetails> volumes = volumes();
+        VolumePolicyStatus policy = api.find(VolumeRoutes.POLICY.at());
         return new ClusterFacts(
                 swarm.text("ID"),
                 swarm.text("TLSInfo", "TrustRoot"),
                 nodes,
                 networks,
-                api.find(FloatingAddressSetup.PATH).text("Address"),
-                api.find("/skep/volume-policy").text("Policy"),
+                api.findOrEmpty(AddressRoutes.STATUS.at()).address(),
+                policy == null ? "" : JsonEnums.name(policy.policy()),
                 pinned(volumes),
-                volumes.stream().anyMatch(volume -> volume.at("Replication").flag("Wanted")),
-                api.find("/skep/backup"),
-                api.find(ProxySetup.PATH),
-                api.find(ProxySetup.ACME_PATH),
+                volumes.stream()
+                        .anyMatch(volume -> volume.replication() != null
+                                && volume.replication().wanted()),
+                api.findOrEmpty(BackupRoutes.STATUS.at()),
+                api.findOrEmpty(HttpsProxyRoutes.STATUS.at()),
+                api.findOrEmpty(HttpsProxyRoutes.ACME.at()),
                 swarm.at("Spec", "Labels", SkepLabel.CLUSTER_HEARTBEAT.key()).value() != null);
     }
 
@@ -57,16 +68,15 @@ public record ManagerApi(ApiClient api) {
         return pinned(volumes());
     }
 
-    private List<JsonView> volumes() throws IOException {
-        return api.find("/skep/volumes").list("Volumes");
+    private List<VolumeDetails> volumes() throws IOException {
+        return api.findOrEmpty(VolumeRoutes.LIST.at()).volumes();
     }
 
-    private static Map<String, List<String>> pinned(List<JsonView> volumes) {
+    private static Map<String, List<String>> pinned(List<VolumeDetails> volumes) {
         return volumes.stream()
-                .filter(volume -> volume.text("Kind").equals("pinned"))
+                .filter(volume -> volume.kind() == VolumeDetails.Kind.PINNED)
                 .collect(Collectors.groupingBy(
-                        volume -> volume.text("NodeID"),
-                        Collectors.mapping(volume -> volume.text("Name"), Collectors.toList())));
+                        VolumeDetails::ownerId, Collectors.mapping(VolumeDetails::name, Collectors.toList())));
     }
 
     public List<ClusterNode> nodes() throws IOException {
@@ -121,8 +131,7 @@ public record ManagerApi(ApiClient api) {
                 api.post(path + "/update?version=" + object.number("Version", "Index"), spec);
                 return;
             } catch (ApiStatusException e) {
-                if (attempt == UPDATE_ATTEMPTS
-                        || !String.valueOf(e.getMessage()).contains("out of sequence")) {
+                if (attempt == UPDATE_ATTEMPTS || e.code() != ErrorCode.VERSION_CONFLICT) {
                     throw e;
                 }
             }

@@ -1,5 +1,6 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
@@ -120,7 +121,7 @@ final class Membership {
         try {
             api.post("/swarm/join", request);
         } catch (ApiStatusException e) {
-            if (!String.valueOf(e.getMessage()).contains("will continue in the background")) {
+            if (e.code() != ErrorCode.JOIN_PENDING) {
                 throw e;
             }
             HostTasks.await(timeout, () -> {

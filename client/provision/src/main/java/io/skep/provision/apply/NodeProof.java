@@ -2,7 +2,7 @@ package io.skep.provision.apply;
 
 import static io.skep.provision.apply.ProofWaiter.require;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.provision.apply.ProofReport.Check;
 import io.skep.provision.host.SkepHost;
 import java.io.IOException;
@@ -49,10 +49,10 @@ final class NodeProof {
     }
 
     /** Returns a service's HTTPS name, if the private CA certifies it. Any other name could start an ACME order. */
-    static Optional<String> routeName(JsonView proxy, String service) {
+    static Optional<String> routeName(ProxyDetails proxy, String service) {
         // Two labels, so that no wildcard of the owner's matches.
-        return proxy.flag("Enabled") && !proxy.text("LANDomain").isEmpty()
-                ? Optional.of("test." + service + "." + proxy.text("LANDomain"))
+        return proxy.enabled() && !proxy.lanDomain().isEmpty()
+                ? Optional.of("test." + service + "." + proxy.lanDomain())
                 : Optional.empty();
     }
 
@@ -168,8 +168,8 @@ final class NodeProof {
     }
 
     /** Requests each task's route from this node's proxy, and verifies its certificate against {@code authority}. */
-    void checkProxy(JsonView proxy, ProofWaiter.Attempt<String> authority) throws IOException {
-        if (!proxy.flag("Enabled")) {
+    void checkProxy(ProxyDetails proxy, ProofWaiter.Attempt<String> authority) throws IOException {
+        if (!proxy.enabled()) {
             report.skip(name, Check.PROXY, "the proxy is off");
             return;
         }
@@ -178,7 +178,7 @@ final class NodeProof {
             return;
         }
         String address = own.node().ownAddress();
-        int port = (int) proxy.number("HTTPPort");
+        int port = proxy.httpPort();
         if (!check(
                 Check.PROXY,
                 () -> require(
@@ -187,7 +187,7 @@ final class NodeProof {
                         "the proxy does not respond on port " + port + "; see skep proxy status"))) {
             return;
         }
-        String endpoint = (address.contains(":") ? "[" + address + "]" : address) + ":" + proxy.number("HTTPSPort");
+        String endpoint = (address.contains(":") ? "[" + address + "]" : address) + ":" + proxy.httpsPort();
         for (ProbeTask task : tasks) {
             Optional<String> route = routeName(proxy, task.service());
             if (route.isEmpty()) {

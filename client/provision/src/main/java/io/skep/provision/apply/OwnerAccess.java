@@ -1,7 +1,10 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.access.AccessChange;
+import io.skep.apitypes.access.AccessRoutes;
+import io.skep.apitypes.access.AccessSettings;
+import io.skep.apitypes.access.RoleGrant;
 import io.skep.certs.api.ClientIdentity;
-import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
@@ -18,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 public final class OwnerAccess {
     static final String FIX = "run \"skep certs renew " + ClusterCertificates.OWNER + " --new-keys\", and apply again";
 
-    private static final String PATH = "/skep/access";
-
     private OwnerAccess() {}
 
     /**
@@ -32,19 +33,20 @@ public final class OwnerAccess {
         if (manager == null && plan.with(HostStep.INIT).isEmpty()) {
             return plan;
         }
-        JsonView access = manager == null ? JsonView.EMPTY : manager.find(PATH);
+        AccessSettings access = manager == null
+                ? new AccessSettings(false, List.of(), List.of())
+                : manager.findOrEmpty(AccessRoutes.LIST.at());
         Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
         steps.putAll(plan.steps());
         if (!hasRole(access)) {
             steps.put(
                     ClusterStep.OWNER_ROLE,
                     "grant the admin role to " + ClusterCertificates.OWNER + ", the user of the docker contexts"
-                            + (access.flag("Enabled") ? ", which access control now denies" : ""));
+                            + (access.enabled() ? ", which access control now denies" : ""));
         }
         List<String> warnings = new ArrayList<>(plan.warnings());
         String fingerprint = ownerChain.isEmpty() ? "" : ClientIdentity.fingerprint(ownerChain.getFirst());
-        if (access.list("Revoked").stream()
-                .anyMatch(each -> each.text("Fingerprint").equals(fingerprint))) {
+        if (access.revoked().stream().anyMatch(each -> each.fingerprint().equals(fingerprint))) {
             warnings.add("the certificate of the docker contexts is revoked; " + FIX);
         }
         return new ClusterPlan(
@@ -60,16 +62,18 @@ public final class OwnerAccess {
 
     /** Grants the admin role to the owner. Returns false if the owner has it already. */
     public static boolean grant(ApiClient manager) throws IOException {
-        if (hasRole(manager.get(PATH))) {
+        if (hasRole(manager.call(AccessRoutes.LIST.at()))) {
             return false;
         }
-        manager.post(PATH, Map.of("Grant", Map.of("Subject", ClusterCertificates.OWNER, "Role", "admin")));
+        manager.call(AccessRoutes.CHANGE
+                .at()
+                .withBody(AccessChange.granting(RoleGrant.forStacks(ClusterCertificates.OWNER, "admin", List.of()))));
         return true;
     }
 
-    private static boolean hasRole(JsonView access) {
-        return access.list("Rules").stream()
-                .anyMatch(rule -> rule.text("Subject").equals(ClusterCertificates.OWNER)
-                        && rule.text("Role").equals("admin"));
+    private static boolean hasRole(AccessSettings access) {
+        return access.rules().stream()
+                .anyMatch(rule -> rule.subject().equals(ClusterCertificates.OWNER)
+                        && rule.role().equals("admin"));
     }
 }

@@ -1,9 +1,11 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.owner.OwnerFileRoutes;
 import io.skep.certs.PrivateFiles;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
+import io.skep.http.ManagerFeatures;
 import io.skep.provision.inventory.NamedFiles;
 import io.skep.provision.plan.LocalState;
 import java.io.ByteArrayInputStream;
@@ -14,7 +16,6 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,7 +34,6 @@ record OwnerFiles(Map<String, String> files) {
     static final String CLUSTER_FILE = "cluster.yaml";
     static final String CA_KEY = "certs/ca-key.pem";
 
-    private static final String PATH = "/skep/owner-files";
     private static final int FEATURE_LEVEL = 6;
     private static final int BYTES_MAX = 16 << 20;
 
@@ -74,7 +74,7 @@ record OwnerFiles(Map<String, String> files) {
 
     /** Returns the cluster's copy, which is empty if there is none. */
     static OwnerFiles fetch(ApiClient manager) throws IOException {
-        byte[] data = Base64.getMimeDecoder().decode(manager.find(PATH).text("Data"));
+        byte[] data = manager.findOrEmpty(OwnerFileRoutes.READ.at()).data().toByteArray();
         if (data.length == 0) {
             return new OwnerFiles(Map.of());
         }
@@ -85,7 +85,7 @@ record OwnerFiles(Map<String, String> files) {
 
     /** Updates the cluster's copy, unless a manager is too old. Returns whether it is the first. */
     boolean store(ApiClient manager) throws IOException {
-        if (manager.find("/skep/features").number("Level") < FEATURE_LEVEL) {
+        if (ManagerFeatures.level(manager) < FEATURE_LEVEL) {
             return false;
         }
         Map<String, String> stored = fetch(manager).files();
@@ -97,7 +97,7 @@ record OwnerFiles(Map<String, String> files) {
             try (OutputStream out = new GZIPOutputStream(data)) {
                 out.write(JsonText.compact(merged).getBytes(StandardCharsets.UTF_8));
             }
-            manager.upload(PATH, data.toByteArray());
+            manager.upload(OwnerFileRoutes.STORE.at().uri(), data.toByteArray());
         }
         return stored.isEmpty();
     }

@@ -1,5 +1,7 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
@@ -129,9 +131,13 @@ final class ProbeServices {
     /** Removes the replicated volumes, which belong to the managers. */
     private void removeVolumeRecords() throws IOException {
         HostTasks.await(waiter.timeout(), () -> {
-            for (JsonView volume : manager().find("/skep/volumes").list("Volumes")) {
-                if (volume.has("Labels", SkepLabel.CLUSTER_PROBE.key()) && isReplicated(volume)) {
-                    manager().deleteIfExists("/skep/volumes/" + ApiRequest.encode(volume.text("Name")));
+            for (VolumeDetails volume :
+                    manager().findOrEmpty(VolumeRoutes.LIST.at()).volumes()) {
+                Map<String, String> labels = volume.labels();
+                if (labels != null && labels.containsKey(SkepLabel.CLUSTER_PROBE.key()) && isReplicated(labels)) {
+                    manager()
+                            .deleteIfExists(
+                                    VolumeRoutes.REMOVE.at(volume.name()).uri());
                 }
             }
             return "";
@@ -147,7 +153,7 @@ final class ProbeServices {
                 return "the test task has not been removed";
             }
             for (JsonView volume : api.get("/volumes" + FILTER).list("Volumes")) {
-                if (!isReplicated(volume)) {
+                if (!isReplicated(volume.texts("Labels"))) {
                     api.deleteIfExists("/volumes/" + ApiRequest.encode(volume.text("Name")));
                 }
             }
@@ -155,7 +161,7 @@ final class ProbeServices {
         });
     }
 
-    private static boolean isReplicated(JsonView volume) {
-        return volume.text("Labels", SkepLabel.VOLUME.key()).equals("replicated");
+    private static boolean isReplicated(Map<String, String> labels) {
+        return "replicated".equals(labels.get(SkepLabel.VOLUME.key()));
     }
 }

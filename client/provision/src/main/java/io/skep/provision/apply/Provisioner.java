@@ -1,7 +1,11 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.backup.BackupConfiguration;
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.RepositoryAccess;
+import io.skep.apitypes.volume.VolumePolicyStatus;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.certs.TextDecoder;
-import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.PendingSettings;
 import io.skep.provision.host.HostDriver;
@@ -28,7 +32,6 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -397,23 +400,28 @@ public final class Provisioner {
         if (plan.steps().containsKey(ClusterStep.VOLUME_POLICY)) {
             // A node reports its new feature level a moment after its restart.
             HostTasks.await(local.timeout(), () -> {
-                printWarnings(manager.api().post("/skep/volume-policy", Map.of("Policy", inventory.volumePolicy())));
+                printWarnings(manager.api()
+                        .call(VolumeRoutes.SET_POLICY
+                                .at()
+                                .withBody(new VolumePolicyStatus.Change(inventory.volumePolicy())))
+                        .warnings());
                 return "";
             });
         }
         Inventory.BackupTarget backup = inventory.backup();
         if (backup != null && plan.steps().containsKey(ClusterStep.BACKUP_TARGET)) {
             progress.status("cluster", "setting up backups");
-            Map<String, Object> request = new HashMap<>(backup.schedule());
-            if (!manager.api().get("/skep/backup").text("Location").equals(backup.repository())) {
-                request.put("Repository", repository(backup));
-            }
-            printWarnings(manager.api().post("/skep/backup", request));
+            boolean isSet =
+                    manager.api().call(BackupRoutes.STATUS.at()).location().equals(backup.repository());
+            BackupConfiguration request = backup.schedule().request(isSet ? null : repository(backup));
+            printWarnings(manager.api()
+                    .call(BackupRoutes.CONFIGURE.at().withBody(request))
+                    .warnings());
             progress.status("cluster", "backs up to " + backup.repository());
         }
     }
 
-    private Map<String, Object> repository(Inventory.BackupTarget backup) throws IOException {
+    private RepositoryAccess repository(Inventory.BackupTarget backup) throws IOException {
         Map<String, String> variables = backup.repository().startsWith("s3:") ? local.variables() : Map.of();
         String password = local.variables().getOrDefault("RESTIC_PASSWORD", "");
         if (password.isBlank()) {
@@ -422,24 +430,20 @@ public final class Provisioner {
             progress.note("The password of the backup repository is in " + file
                     + ". Keep a copy: nothing can be restored without it.");
         }
-        Map<String, Object> repository = new HashMap<>(Map.of(
-                "Location",
+        Inventory.SftpLogin sftp = backup.sftp() == null
+                ? new Inventory.SftpLogin("", "")
+                : backup.sftp().request();
+        return new RepositoryAccess(
                 backup.repository(),
-                "Password",
                 password.strip(),
-                "S3AccessKeyID",
                 variables.getOrDefault("AWS_ACCESS_KEY_ID", ""),
-                "S3SecretAccessKey",
                 variables.getOrDefault("AWS_SECRET_ACCESS_KEY", ""),
-                "S3Region",
-                variables.getOrDefault("AWS_DEFAULT_REGION", "")));
-        if (backup.sftp() != null) {
-            repository.putAll(backup.sftp().request());
-        }
-        return repository;
+                variables.getOrDefault("AWS_DEFAULT_REGION", ""),
+                sftp.privateKey(),
+                sftp.knownHosts());
     }
 
-    private void printWarnings(JsonView response) {
-        response.list("Warnings").forEach(warning -> progress.note("warning: " + warning.text()));
+    private void printWarnings(List<String> warnings) {
+        warnings.forEach(warning -> progress.note("warning: " + warning));
     }
 }

@@ -1,6 +1,10 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.proxy.HttpsProxyRoutes;
+import io.skep.apitypes.proxy.ProxyChange;
 import io.skep.http.ApiClient;
+import io.skep.http.ManagerFeatures;
 import io.skep.http.PendingSettings;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.ProxySection;
@@ -9,14 +13,11 @@ import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import io.skep.provision.plan.ProxyPlanner;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 
 /** Applies the cluster's part of {@code proxy}. */
 final class ProxySetup {
-    static final String PATH = "/skep/proxy";
-    static final String ACME_PATH = PATH + "/acme";
+
     private static final int FEATURE_LEVEL = 5;
-    private static final int ROUTING_LEVEL = 6;
 
     private final ApiClient api;
     private final ProvisionProgress progress;
@@ -35,31 +36,31 @@ final class ProxySetup {
         }
         if (plan.steps().containsKey(ClusterStep.PROXY)) {
             if (proxy.enabled()) {
+                ProxyChange change = new ProxyPlanner(inventory).request(proxy);
                 post(
-                        PATH,
-                        new ProxyPlanner(inventory).request(proxy),
-                        proxy.routing().isUsed() ? ROUTING_LEVEL : FEATURE_LEVEL);
+                        HttpsProxyRoutes.ENABLE.at().withBody(change),
+                        change.routingFeatures().isEmpty() ? FEATURE_LEVEL : ProxyChange.ROUTING_LEVEL);
             } else {
-                api.delete(PATH);
+                api.call(HttpsProxyRoutes.DISABLE.at());
             }
 
             progress.status("cluster", "the HTTPS proxy is " + (proxy.enabled() ? "on" : "off"));
         }
-        if (plan.steps().containsKey(ClusterStep.ACME)) {
-            post(ACME_PATH, proxy.acme(), FEATURE_LEVEL);
+        if (proxy.acme() != null && plan.steps().containsKey(ClusterStep.ACME)) {
+            post(HttpsProxyRoutes.SET_ACME.at().withBody(proxy.acme()), FEATURE_LEVEL);
         }
         if (plan.steps().containsKey(ClusterStep.PROXY) || plan.steps().containsKey(ClusterStep.ACME)) {
             PendingSettings.await(api, "proxy").forEach(warning -> progress.note("warning: proxy: " + warning));
         }
     }
 
-    private void post(String path, Map<String, Object> request, int level) throws IOException {
+    private void post(RouteCall<?, ?, ?> request, int level) throws IOException {
         // A node reports its new feature level a moment after its restart.
         HostTasks.await(
                 timeout,
-                () -> api.find("/skep/features").number("Level") >= level
+                () -> ManagerFeatures.level(api) >= level
                         ? ""
                         : "a manager is too old for proxy; upgrade it with a newer package");
-        api.post(path, request);
+        api.call(request);
     }
 }

@@ -1,5 +1,19 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.balance.LossForecast;
+import io.skep.apitypes.balance.RebalanceDetails;
+import io.skep.apitypes.balance.RebalanceForecast;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.StatusEntry;
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.status.StatusReport;
+import io.skep.apitypes.status.StatusRoutes;
+import io.skep.apitypes.volume.ReplicationDetails;
+import io.skep.apitypes.volume.VolumeDetails;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
@@ -16,26 +30,26 @@ import java.util.TreeMap;
 record RebootImpact(ApiClient api) {
     /** Returns a line for each service that would be down, and for a loss of the quorum or the floating address. */
     List<String> outages(String nodeId) throws IOException {
-        JsonView preview = api.find("/skep/loss-preview?node=" + ApiRequest.encode(nodeId));
-        if (!preview.has("Nodes")) {
+        LossForecast preview = api.find(BalanceRoutes.PREVIEW_LOSS.at().withQuery(new LossForecast.Query(nodeId)));
+        if (preview == null) {
             return List.of("its tasks stop; the managers are too old to tell which services stay up");
         }
         List<String> lines = new ArrayList<>();
-        for (JsonView loss : preview.list("Nodes")) {
-            if (!loss.flag("KeepsQuorum")) {
+        for (LossForecast.Node loss : preview.nodes()) {
+            if (!loss.keepsQuorum()) {
                 lines.add(
                         "with fewer than three managers, the cluster accepts no commands and replaces no tasks meanwhile");
             }
-            if (!preview.text("FloatingAddress").isEmpty() && !loss.flag("KeepsAddress")) {
+            if (!preview.floatingAddress().isEmpty() && !loss.keepsAddress()) {
                 lines.add("the floating address is down until the host is back");
             }
-            for (JsonView service : loss.list("Services")) {
-                if (!service.text("Outcome").equals("stays-up")) {
-                    lines.add(service.text("Service")
-                            + (service.text("Outcome").equals("waits")
+            for (LossForecast.Service service : loss.services()) {
+                if (service.outcome() != LossForecast.Outcome.STAYS_UP) {
+                    lines.add(service.service()
+                            + (service.outcome() == LossForecast.Outcome.WAITS
                                     ? " is down until the host is back: "
                                     : " is down until it has started ")
-                            + service.text("Reason"));
+                            + service.reason());
                 }
             }
         }
@@ -44,14 +58,14 @@ record RebootImpact(ApiClient api) {
 
     /** Returns the work that must end before a node reboots or its daemon restarts, or an empty string. */
     String obstacle(String nodeId) throws IOException {
-        String volume = volumeObstacle(api.find("/skep/volumes").list("Volumes"), nodeId);
+        String volume = volumeObstacle(api.findOrEmpty(VolumeRoutes.LIST.at()).volumes(), nodeId);
         if (!volume.isEmpty()) {
             return volume;
         }
-        if (api.find("/skep/backup").list("Steps").stream().anyMatch(step -> step.flag("Running"))) {
+        if (api.findOrEmpty(BackupRoutes.STATUS.at()).steps().stream().anyMatch(BackupOverview.Step::running)) {
             return "a backup is running";
         }
-        if (api.find("/skep/rebalance").text("State").equals("running")) {
+        if (api.findOrEmpty(BalanceRoutes.STATUS.at()).state() == RebalanceDetails.State.RUNNING) {
             return "tasks are being rebalanced";
         }
         // On any node, because such a task also ends with the manager that its client is connected to.
@@ -61,23 +75,25 @@ record RebootImpact(ApiClient api) {
                 return "a command of skep run is running as task " + task.text("Name");
             }
         }
-        return api.find("/skep/stack-updates").list().stream()
-                .filter(update -> !update.flag("Finished"))
-                .map(update -> "stack " + update.text("Stack") + " is being deployed")
+        return api.findOrEmpty(DeploymentRoutes.LIST.at()).stream()
+                .filter(update -> !update.finished())
+                .map(update -> "stack " + update.stack() + " is being deployed")
                 .findFirst()
                 .orElse("");
     }
 
-    static String volumeObstacle(List<JsonView> volumes, String nodeId) {
-        for (JsonView volume : volumes) {
-            JsonView replication = volume.at("Replication");
-            boolean involved = volume.text("NodeID").equals(nodeId)
-                    || replication.text("StandbyID").equals(nodeId);
-            if (involved && !replication.text("State").matches("|off|in-sync")) {
-                return "volume " + volume.text("Name") + " is not in sync; see skep volume ls";
+    static String volumeObstacle(List<VolumeDetails> volumes, String nodeId) {
+        for (VolumeDetails volume : volumes) {
+            ReplicationDetails pair = volume.replication();
+            if (pair != null
+                    && (volume.ownerId().equals(nodeId) || pair.standbyId().equals(nodeId))
+                    && pair.state() != ReplicationDetails.State.OFF
+                    && pair.state() != ReplicationDetails.State.IN_SYNC) {
+                return "volume " + volume.name() + " is not in sync; see skep volume ls";
             }
-            if (volume.has("Hold") || !volume.text("Move", "Phase").matches("|completed|failed|cancelled")) {
-                return "volume " + volume.text("Name") + " is being moved or restored";
+            if (volume.hold() != null
+                    || (volume.move() != null && !volume.move().hasEnded())) {
+                return "volume " + volume.name() + " is being moved or restored";
             }
         }
         return "";
@@ -85,8 +101,9 @@ record RebootImpact(ApiClient api) {
 
     /** Returns whether a service has all its replicas on the node, and rebalancing would move one of them. */
     boolean needsRebalance(String nodeId) throws IOException {
-        for (JsonView move : api.find("/skep/rebalance/plan").list("Moves")) {
-            String service = move.text("Service");
+        for (RebalanceForecast.Move move :
+                api.findOrEmpty(BalanceRoutes.PLAN.at()).moves()) {
+            String service = move.service();
             List<JsonView> tasks = api.list("/tasks?filters="
                     + ApiRequest.encode(JsonText.compact(
                             Map.of("service", List.of(service), "desired-state", List.of("running")))));
@@ -110,13 +127,14 @@ record RebootImpact(ApiClient api) {
                 }
             }
         }
-        JsonView status = api.find("/skep/status");
-        if (status.flag("CatchingUp")) {
+        StatusReport status = api.findOrEmpty(StatusRoutes.STATUS.at());
+        if (status.catchingUp()) {
             throw new IOException("the manager is catching up");
         }
-        for (JsonView finding : status.list("Findings")) {
-            if (watched.contains(finding.text("ID")) && finding.text("Kind").matches("service|condition")) {
-                problems.put(finding.text("ID"), finding.text("Name") + ": " + finding.text("Message"));
+        for (StatusEntry finding : status.findings()) {
+            if (watched.contains(finding.id())
+                    && (finding.kind() == Finding.Category.SERVICE || finding.kind() == Finding.Category.CONDITION)) {
+                problems.put(finding.id(), finding.name() + ": " + finding.message());
             }
         }
         return problems;

@@ -1,5 +1,7 @@
 package io.skep.provision.apply;
 
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PendingSettings;
 import io.skep.provision.apply.RebootJournal.Turn;
@@ -182,7 +184,7 @@ public final class RollingReboot {
             Set<String> known = impact().problems(id).keySet();
             if (impact().needsRebalance(id)) {
                 progress.status(host.name(), "rebalancing, because a service has all its replicas here");
-                hosts.manager().api().post("/skep/rebalance", Map.of());
+                hosts.manager().api().call(BalanceRoutes.START.at());
                 awaitSpare(host, id);
             }
             if (upgrade) {
@@ -289,7 +291,11 @@ public final class RollingReboot {
                 problems.keySet().removeAll(turn.knownProblems());
                 return problems.isEmpty()
                         ? RebootImpact.volumeObstacle(
-                                hosts.manager().api().find("/skep/volumes").list("Volumes"), turn.nodeId())
+                                hosts.manager()
+                                        .api()
+                                        .findOrEmpty(VolumeRoutes.LIST.at())
+                                        .volumes(),
+                                turn.nodeId())
                         : problems.values().iterator().next();
             });
             // This node may be the next to hold the floating address.

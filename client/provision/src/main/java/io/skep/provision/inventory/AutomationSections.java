@@ -1,5 +1,9 @@
 package io.skep.provision.inventory;
 
+import io.skep.apitypes.follow.FollowRequest;
+import io.skep.apitypes.notification.ChannelRequest;
+import io.skep.apitypes.update.ImageUpdateDefaults;
+import io.skep.provision.inventory.ApiSettings.Value;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlValue;
 import io.skep.yaml.YamlValue.Mapping;
@@ -8,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -22,14 +27,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record AutomationSections(
         @Nullable Boolean registry,
-        @Nullable Map<String, ApiSettings> notifications,
-        @Nullable ApiSettings updates,
-        @Nullable Map<String, ApiSettings> stacks) {
+        @Nullable Map<String, ApiSettings<ChannelRequest>> notifications,
+        @Nullable ApiSettings<ImageUpdateDefaults> updates,
+        @Nullable Map<String, ApiSettings<FollowRequest>> stacks) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
     private static final Pattern URL_WITH_CREDENTIALS = Pattern.compile("(?i)^(https?://|[a-z+]+://[^/@:]*:)[^/@]*@");
 
-    private interface EntryParser {
-        ApiSettings parse(Mapping entry) throws YamlException;
+    private interface EntryParser<T> {
+        ApiSettings<T> parse(Mapping entry) throws YamlException;
     }
 
     public boolean followsStacks() {
@@ -46,13 +51,13 @@ public record AutomationSections(
                 byName(top, "stacks", AutomationSections::stack));
     }
 
-    private static @Nullable Map<String, ApiSettings> byName(Mapping top, String key, EntryParser parser)
+    private static <T> @Nullable Map<String, ApiSettings<T>> byName(Mapping top, String key, EntryParser<T> parser)
             throws YamlException {
         YamlValue section = top.get(key);
         if (section == null) {
             return null;
         }
-        Map<String, ApiSettings> entries = new LinkedHashMap<>();
+        Map<String, ApiSettings<T>> entries = new LinkedHashMap<>();
         for (Map.Entry<String, YamlValue.Member> entry :
                 section.asMapping(key).members().entrySet()) {
             String name = entry.getKey();
@@ -67,53 +72,88 @@ public record AutomationSections(
         return entries;
     }
 
-    private static ApiSettings channel(Mapping channel) throws YamlException {
-        ApiSettings settings = new ApiSettings(channel)
-                .value("type", "Type", AutomationSections::channelType)
-                .value("url", "URL", AutomationSections::url)
-                .lineFile("url-file", "URL")
-                .lineFile("token-file", "Token")
-                .text("username", "Username")
-                .lineFile("password-file", "Password")
-                .text("from", "From")
-                .value("to", "To", value -> texts(value, "a recipient"))
-                .file("ca-cert-file", "CACert")
-                .seconds("delay", "DelaySeconds")
-                .checked("type");
+    private static ApiSettings<ChannelRequest> channel(Mapping channel) throws YamlException {
+        SettingsMapping keys = new SettingsMapping(channel);
+        String type = keys.value("type", AutomationSections::channelType).orElse("");
+        Optional<String> url = keys.value("url", AutomationSections::url);
+        Value<String> urlFile = keys.lineFile("url-file");
+        Value<String> token = keys.lineFile("token-file");
+        String username = keys.text("username").orElse("");
+        Value<String> password = keys.lineFile("password-file");
+        String from = keys.text("from").orElse("");
+        List<String> to = keys.value("to", value -> texts(value, "a recipient")).orElse(List.of());
+        Value<String> caCert = keys.file("ca-cert-file");
+        Long delaySeconds = keys.seconds("delay").orElse(null);
+        ApiSettings<ChannelRequest> settings = keys.checked(
+                () -> new ChannelRequest(
+                        type,
+                        url.orElse(urlFile.read()),
+                        token.read(),
+                        username,
+                        password.read(),
+                        from,
+                        to,
+                        caCert.read(),
+                        delaySeconds),
+                "type");
         if ((channel.get("url") == null) == (channel.get("url-file") == null)) {
             throw channel.position().error("a notification channel needs either url or url-file");
         }
         return settings;
     }
 
-    private static ApiSettings defaults(Mapping updates) throws YamlException {
-        return new ApiSettings(updates)
-                .text("window", "window")
-                .text("timezone", "timezone")
-                .text("min-age", "min-age")
-                .text("interval", "interval")
-                .text("timeout", "timeout")
-                .checked();
+    private static ApiSettings<ImageUpdateDefaults> defaults(Mapping updates) throws YamlException {
+        SettingsMapping keys = new SettingsMapping(updates);
+        String window = keys.text("window").orElse(null);
+        String timezone = keys.text("timezone").orElse(null);
+        String minAge = keys.text("min-age").orElse(null);
+        String interval = keys.text("interval").orElse(null);
+        String timeout = keys.text("timeout").orElse(null);
+        return keys.checked(() -> new ImageUpdateDefaults(interval, minAge, timeout, timezone, window));
     }
 
-    private static ApiSettings stack(Mapping stack) throws YamlException {
-        return new ApiSettings(stack)
-                .value("url", "URL", AutomationSections::url)
-                .text("branch", "Branch")
-                .text("path", "Path")
-                .value("compose-files", "ComposeFiles", value -> texts(value, "a Compose file"))
-                .seconds("interval", "IntervalSeconds")
-                .seconds("timeout", "TimeoutSeconds")
-                .value("safe", "NoSafe", value -> !flag(value, "safe"))
-                .text("username", "Username")
-                .lineFile("token-file", "Token")
-                .value("allow-http-token", "AllowHTTPToken", value -> flag(value, "allow-http-token"))
-                .file("ca-cert-file", "CACert")
-                .file("ssh-key-file", "SSHKey")
-                .file("known-hosts-file", "SSHKnownHosts")
-                .file("env-file", "EnvFile")
-                .registryLogins("registry-logins", "RegistryLogins")
-                .checked("url");
+    private static ApiSettings<FollowRequest> stack(Mapping stack) throws YamlException {
+        SettingsMapping keys = new SettingsMapping(stack);
+        String url = keys.value("url", AutomationSections::url).orElse("");
+        String branch = keys.text("branch").orElse("");
+        String path = keys.text("path").orElse("");
+        List<String> composeFiles = keys.value("compose-files", value -> texts(value, "a Compose file"))
+                .orElse(List.of());
+        int intervalSeconds = saturated(keys.seconds("interval").orElse(0L));
+        int timeoutSeconds = saturated(keys.seconds("timeout").orElse(0L));
+        boolean safe = keys.value("safe", value -> flag(value, "safe")).orElse(true);
+        String username = keys.text("username").orElse("");
+        Value<String> token = keys.lineFile("token-file");
+        boolean allowHttpToken = keys.value("allow-http-token", value -> flag(value, "allow-http-token"))
+                .orElse(false);
+        Value<String> caCert = keys.file("ca-cert-file");
+        Value<String> sshKey = keys.file("ssh-key-file");
+        Value<String> knownHosts = keys.file("known-hosts-file");
+        Value<String> envFile = keys.file("env-file");
+        Value<Map<String, String>> logins = keys.registryLogins("registry-logins");
+        return keys.checked(
+                () -> new FollowRequest(
+                        url,
+                        branch,
+                        path,
+                        composeFiles,
+                        intervalSeconds,
+                        timeoutSeconds,
+                        !safe,
+                        allowHttpToken,
+                        username,
+                        token.read(),
+                        caCert.read(),
+                        sshKey.read(),
+                        knownHosts.read(),
+                        envFile.read(),
+                        logins.read()),
+                "url");
+    }
+
+    /** A cast could wrap around to a value that the manager accepts. */
+    private static int saturated(long seconds) {
+        return Math.clamp(seconds, Integer.MIN_VALUE, Integer.MAX_VALUE);
     }
 
     private static String channelType(YamlValue value) throws YamlException {

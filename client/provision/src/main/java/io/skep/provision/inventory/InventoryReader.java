@@ -325,14 +325,7 @@ public final class InventoryReader {
             throw position.error("invalid repository \"" + repository
                     + "\": expected an absolute directory, sftp:USER@HOST:PATH or s3:https://HOST/BUCKET");
         }
-        Map<String, Long> schedule = new LinkedHashMap<>();
-        for (String period : List.of("Last", "Daily", "Weekly", "Monthly")) {
-            String key = "keep-" + period.toLowerCase(Locale.ROOT);
-            if (backup.get(key) != null) {
-                schedule.put("Keep" + period, (long)
-                        backup.require(key).asInteger(key, period.equals("Last") ? 1 : 0, 10_000));
-            }
-        }
+        Long intervalSeconds = null;
         YamlValue every = backup.get("every");
         if (every != null) {
             String text = every.asText("every");
@@ -340,32 +333,42 @@ public final class InventoryReader {
                 throw every.position()
                         .error("invalid every \"" + text + "\": expected a duration such as 1d, 12h or 30m, or 0");
             }
-            schedule.put(
-                    "IntervalSeconds",
-                    text.equals("0") ? 0 : DurationText.parse(text).toSeconds());
+            intervalSeconds = text.equals("0") ? 0 : DurationText.parse(text).toSeconds();
         }
+        Long offsetSeconds = null;
         YamlValue start = backup.get("start");
         if (start != null) {
             String text = start.asText("start");
             try {
-                schedule.put("OffsetSeconds", (long) LocalTime.parse(text.indexOf(':') == 1 ? "0" + text : text)
-                        .toSecondOfDay());
+                offsetSeconds = (long) LocalTime.parse(text.indexOf(':') == 1 ? "0" + text : text)
+                        .toSecondOfDay();
             } catch (DateTimeParseException e) {
                 throw start.position()
                         .error("invalid start \"" + text + "\": expected a time of day in UTC such as 03:00");
             }
         }
+        Inventory.Schedule schedule = new Inventory.Schedule(
+                intervalSeconds,
+                offsetSeconds,
+                retention(backup, "keep-last", 1),
+                retention(backup, "keep-daily", 0),
+                retention(backup, "keep-weekly", 0),
+                retention(backup, "keep-monthly", 0));
         if (backup.get("ssh-key-file") == null && backup.get("known-hosts-file") == null) {
             return new Inventory.BackupTarget(repository, schedule, null);
         }
         if (!repository.startsWith("sftp:")) {
             throw position.error("ssh-key-file and known-hosts-file need an sftp: repository");
         }
+        SettingsMapping keys = new SettingsMapping(backup);
+        ApiSettings.Value<String> key = keys.file("ssh-key-file");
+        ApiSettings.Value<String> knownHosts = keys.file("known-hosts-file");
         return new Inventory.BackupTarget(
-                repository,
-                schedule,
-                new ApiSettings(backup)
-                        .file("ssh-key-file", "SSHPrivateKey")
-                        .file("known-hosts-file", "SSHKnownHosts"));
+                repository, schedule, keys.settings(() -> new Inventory.SftpLogin(key.read(), knownHosts.read())));
+    }
+
+    private static @Nullable Long retention(Mapping backup, String key, int least) throws YamlException {
+        YamlValue value = backup.get(key);
+        return value == null ? null : (long) value.asInteger(key, least, 10_000);
     }
 }

@@ -1,12 +1,13 @@
 package io.skep.provision.inventory;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.proxy.DeviceRoute;
+import io.skep.apitypes.proxy.ProxyDetails;
+import io.skep.apitypes.proxy.TunnelSettings;
 import io.skep.common.Subnet;
 import io.skep.common.network.ProxySyntax;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlValue;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -22,25 +23,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record ProxyRouting(
         @Nullable Integer outsidePort,
-        @Nullable Tunnel tunnel,
+        @Nullable TunnelSettings tunnel,
         @Nullable Boolean requestLog,
-        @Nullable List<Device> routes) {
+        @Nullable List<DeviceRoute> routes) {
     static final ProxyRouting NONE = new ProxyRouting(null, null, null, null);
 
     private static final List<String> ROUTE_KEYS =
             List.of("url", "access", "options", "redirect", "tls", "tls-name", "login", "login-exempt");
-
-    /** A route to a device outside the cluster. */
-    public record Device(String name, String url, Map<String, String> settings) {}
-
-    /** The tunnel port, which is closed if it is 0. */
-    public record Tunnel(int port, List<String> sources, String clientAddress) {
-        /** Reads a response of {@code GET /skep/proxy}. */
-        public static Tunnel of(JsonView proxy) {
-            JsonView tunnel = proxy.at("Tunnel");
-            return new Tunnel((int) tunnel.number("Port"), tunnel.strings("Sources"), tunnel.text("ClientAddress"));
-        }
-    }
 
     static ProxyRouting parse(YamlValue.Mapping proxy) throws YamlException {
         YamlValue outside = proxy.get("outside-port");
@@ -57,13 +46,13 @@ public record ProxyRouting(
                 routes == null ? null : devices(routes.asMapping("routes")));
     }
 
-    private static Tunnel parseTunnel(YamlValue value) throws YamlException {
+    private static TunnelSettings parseTunnel(YamlValue value) throws YamlException {
         if (value.toJson() instanceof Boolean open && !open) {
-            return new Tunnel(0, List.of(), "");
+            return TunnelSettings.CLOSED;
         }
         YamlValue.Mapping tunnel = value.asMapping("tunnel");
         tunnel.allowOnly(List.of("port", "sources", "client-address"));
-        return new Tunnel(
+        return new TunnelSettings(
                 tunnel.require("port").asInteger("port", 1, ProxySection.PORT_MAX),
                 sources(tunnel.require("sources")),
                 tunnel.require("client-address").asText("client-address").toLowerCase(Locale.ROOT));
@@ -85,8 +74,8 @@ public record ProxyRouting(
         return sources;
     }
 
-    private static List<Device> devices(YamlValue.Mapping routes) throws YamlException {
-        Map<String, Device> devices = new TreeMap<>();
+    private static List<DeviceRoute> devices(YamlValue.Mapping routes) throws YamlException {
+        Map<String, DeviceRoute> devices = new TreeMap<>();
         for (String key : routes.members().keySet()) {
             YamlValue value = routes.require(key);
             String name = ProxySyntax.routeName(key);
@@ -99,9 +88,9 @@ public record ProxyRouting(
         return List.copyOf(devices.values());
     }
 
-    private static Device device(String name, YamlValue value) throws YamlException {
+    private static DeviceRoute device(String name, YamlValue value) throws YamlException {
         if (!(value instanceof YamlValue.Mapping route)) {
-            return new Device(name, value.asText("a route's URL"), Map.of());
+            return new DeviceRoute(name, value.asText("a route's URL"), Map.of());
         }
         route.allowOnly(ROUTE_KEYS);
         Map<String, String> settings = new TreeMap<>();
@@ -109,7 +98,7 @@ public record ProxyRouting(
             settings.put(key, String.join(",", texts(route.require(key), key)));
         }
         String url = Objects.requireNonNullElse(settings.remove("url"), "");
-        return new Device(name, url, settings);
+        return new DeviceRoute(name, url, settings);
     }
 
     private static List<String> texts(YamlValue value, String what) throws YamlException {
@@ -120,63 +109,22 @@ public record ProxyRouting(
         return texts;
     }
 
-    public boolean isUsed() {
-        return (outsidePort != null && outsidePort != 0)
-                || (tunnel != null && tunnel.port() != 0)
-                || (requestLog != null && requestLog)
-                || (routes != null && !routes.isEmpty());
-    }
-
-    /** Returns its fields of {@code POST /skep/proxy}. */
-    public Map<String, Object> request() {
-        Map<String, Object> request = new HashMap<>();
-        if (outsidePort != null) {
-            request.put("OutsidePort", outsidePort);
-        }
-        if (tunnel != null) {
-            request.put(
-                    "Tunnel",
-                    Map.of(
-                            "Port",
-                            tunnel.port(),
-                            "Sources",
-                            tunnel.sources(),
-                            "ClientAddress",
-                            tunnel.clientAddress()));
-        }
-        if (requestLog != null) {
-            request.put("RequestLog", requestLog);
-        }
-        if (routes != null) {
-            request.put(
-                    "ExternalRoutes",
-                    routes.stream()
-                            .map(route ->
-                                    Map.of("Name", route.name(), "URL", route.url(), "Settings", route.settings()))
-                            .toList());
-        }
-        return request;
-    }
-
-    /** Describes what differs from a response of {@code GET /skep/proxy}. */
-    public List<String> changes(JsonView current) {
+    /** Describes what differs from the cluster's settings. */
+    public List<String> changes(ProxyDetails current) {
         List<String> changes = new ArrayList<>();
-        if (outsidePort != null && outsidePort != current.number("OutsidePort")) {
+        if (outsidePort != null && outsidePort != current.outsidePort()) {
             changes.add(outsidePort == 0 ? "remove the outside port" : "set the outside port " + outsidePort);
         }
-        if (tunnel != null && !tunnel.equals(Tunnel.of(current))) {
+        if (tunnel != null && !tunnel.equals(current.tunnel())) {
             changes.add(tunnel.port() == 0 ? "close the tunnel port" : "listen for a tunnel on port " + tunnel.port());
         }
-        if (requestLog != null && requestLog != current.flag("RequestLog")) {
+        if (requestLog != null && requestLog != current.requestLog()) {
             changes.add("turn the request log " + (requestLog ? "on" : "off"));
         }
         if (routes != null) {
-            Map<String, Device> stored = new TreeMap<>();
-            for (JsonView route : current.list("ExternalRoutes")) {
-                stored.put(
-                        route.text("Name"), new Device(route.text("Name"), route.text("URL"), route.texts("Settings")));
-            }
-            for (Device route : routes) {
+            Map<String, DeviceRoute> stored = new TreeMap<>();
+            current.externalRoutes().forEach(route -> stored.put(route.name(), route));
+            for (DeviceRoute route : routes) {
                 if (!route.equals(stored.remove(route.name()))) {
                     changes.add("route " + route.name());
                 }

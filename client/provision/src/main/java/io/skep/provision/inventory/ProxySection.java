@@ -1,50 +1,32 @@
 package io.skep.provision.inventory;
 
+import io.skep.apitypes.proxy.AcmeOptions;
 import io.skep.common.Subnet;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code proxy} key of {@code cluster.yaml}.
  *
- * @param acme by the field names of {@code /skep/proxy/acme}; empty to leave the cluster's settings as they are
+ * @param acme null to leave the cluster's settings as they are
  */
 public record ProxySection(
         boolean enabled,
         int httpPort,
         int httpsPort,
         List<String> lanSubnets,
-        Map<String, Object> acme,
+        @Nullable AcmeOptions acme,
         ProxyRouting routing) {
     private static final int HTTP_PORT = 80;
     private static final int HTTPS_PORT = 443;
     static final int PORT_MAX = 65_535;
-    private static final Map<String, String> ACME_FIELDS = Map.of(
-            "email",
-            "Email",
-            "directory",
-            "Directory",
-            "ca-certificate",
-            "CACertificate",
-            "dns-provider",
-            "DNSProvider",
-            "dns-secret",
-            "DNSSecret",
-            "dns-server",
-            "DNSServer",
-            "dns-command",
-            "DNSCommand",
-            "dns-resolver",
-            "DNSResolver");
 
     static ProxySection parse(YamlValue value) throws YamlException {
         if (value.toJson() instanceof Boolean enabled) {
-            return new ProxySection(enabled, HTTP_PORT, HTTPS_PORT, List.of(), Map.of(), ProxyRouting.NONE);
+            return new ProxySection(enabled, HTTP_PORT, HTTPS_PORT, List.of(), null, ProxyRouting.NONE);
         }
         if (!(value instanceof YamlValue.Mapping proxy)) {
             throw value.position().error("invalid proxy: expected true, false or a mapping");
@@ -62,7 +44,7 @@ public record ProxySection(
                 http,
                 https,
                 subnets(proxy),
-                acme == null ? Map.of() : acmeFields(acme.asMapping("acme")),
+                acme == null ? null : acmeOptions(acme.asMapping("acme")),
                 ProxyRouting.parse(proxy));
     }
 
@@ -85,21 +67,36 @@ public record ProxySection(
         return subnets;
     }
 
-    private static Map<String, Object> acmeFields(YamlValue.Mapping acme) throws YamlException {
-        acme.allowOnly(Stream.concat(ACME_FIELDS.keySet().stream(), Stream.of("wildcards"))
-                .sorted()
-                .toList());
-        Map<String, Object> fields = new TreeMap<>();
-        for (Map.Entry<String, String> field : ACME_FIELDS.entrySet()) {
-            YamlValue value = acme.get(field.getKey());
-            fields.put(field.getValue(), value == null ? "" : value.asText(field.getKey()));
-        }
+    private static AcmeOptions acmeOptions(YamlValue.Mapping acme) throws YamlException {
+        acme.allowOnly(List.of(
+                "ca-certificate",
+                "directory",
+                "dns-command",
+                "dns-provider",
+                "dns-resolver",
+                "dns-secret",
+                "dns-server",
+                "email",
+                "wildcards"));
         List<String> wildcards = new ArrayList<>();
         for (YamlValue item : items(acme, "wildcards")) {
             wildcards.add(item.asText("a wildcard"));
         }
-        fields.put("Wildcards", wildcards);
-        return fields;
+        return new AcmeOptions(
+                text(acme, "email"),
+                text(acme, "directory"),
+                text(acme, "ca-certificate"),
+                text(acme, "dns-provider"),
+                text(acme, "dns-secret"),
+                text(acme, "dns-server"),
+                text(acme, "dns-command"),
+                text(acme, "dns-resolver"),
+                wildcards);
+    }
+
+    private static String text(YamlValue.Mapping mapping, String key) throws YamlException {
+        YamlValue value = mapping.get(key);
+        return value == null ? "" : value.asText(key);
     }
 
     private static List<YamlValue> items(YamlValue.Mapping mapping, String key) throws YamlException {

@@ -1,6 +1,8 @@
 package io.skep.provision.plan;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.proxy.AcmeStatus;
+import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.common.Subnet;
 import java.util.List;
 import java.util.Map;
@@ -14,9 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param volumePolicy empty if the managers are too old to have one
  * @param pinnedVolumes their names, by the ID of the node that owns them
  * @param replicatesVolumes whether a volume is, or is meant to be, replicated
- * @param backup the response of {@code GET /skep/backup}
- * @param proxy the response of {@code GET /skep/proxy}
- * @param acme the response of {@code GET /skep/proxy/acme}
  * @param heartbeatRaised whether an interrupted run has left the heartbeat period raised
  */
 public record ClusterFacts(
@@ -28,9 +27,9 @@ public record ClusterFacts(
         String volumePolicy,
         Map<String, List<String>> pinnedVolumes,
         boolean replicatesVolumes,
-        JsonView backup,
-        JsonView proxy,
-        JsonView acme,
+        BackupOverview backup,
+        ProxyDetails proxy,
+        AcmeStatus acme,
         boolean heartbeatRaised) {
     List<String> volumesOf(ClusterNode node) {
         return pinnedVolumes.getOrDefault(node.id(), List.of());

@@ -247,9 +247,8 @@ public final class ClusterPlanner {
         Inventory.BackupTarget backup = inventory.backup();
         if (backup != null
                 && (cluster == null
-                        || !cluster.backup().text("Location").equals(backup.repository())
-                        || backup.schedule().entrySet().stream()
-                                .anyMatch(field -> cluster.backup().number(field.getKey()) != field.getValue()))) {
+                        || !cluster.backup().location().equals(backup.repository())
+                        || backup.schedule().differsFrom(cluster.backup()))) {
             steps.put(ClusterStep.BACKUP_TARGET, "schedule backups to " + backup.repository());
         }
     }

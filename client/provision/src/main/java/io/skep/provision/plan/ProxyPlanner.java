@@ -1,6 +1,8 @@
 package io.skep.provision.plan;
 
-import io.skep.common.JsonView;
+import io.skep.apitypes.proxy.ProxyChange;
+import io.skep.apitypes.proxy.ProxyDetails;
+import io.skep.apitypes.proxy.TunnelSettings;
 import io.skep.common.Subnet;
 import io.skep.provision.host.FirewallRule;
 import io.skep.provision.inventory.Inventory;
@@ -12,7 +14,6 @@ import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -33,22 +34,19 @@ public final class ProxyPlanner {
                 : "";
     }
 
-    /** Returns the body of {@code POST /skep/proxy}. */
-    public Map<String, Object> request(ProxySection section) {
-        Map<String, Object> request = settings(section);
-        request.putAll(section.routing().request());
-        return request;
-    }
-
-    private Map<String, Object> settings(ProxySection section) {
-        Map<String, Object> request = new HashMap<>();
-        request.put("HTTPPort", (long) section.httpPort());
-        request.put("HTTPSPort", (long) section.httpsPort());
-        request.put("LANSubnets", section.lanSubnets());
-        if (!lanDomain.isEmpty()) {
-            request.put("LANDomain", lanDomain);
-        }
-        return request;
+    /** Returns the request that applies a section. */
+    public ProxyChange request(ProxySection section) {
+        ProxyRouting routing = section.routing();
+        return new ProxyChange(
+                section.httpPort(),
+                section.httpsPort(),
+                lanDomain.isEmpty() ? null : lanDomain,
+                section.lanSubnets(),
+                List.of(),
+                routing.outsidePort(),
+                routing.tunnel(),
+                routing.requestLog(),
+                routing.routes());
     }
 
     /** Returns the ports of a host's proxy, if it has one. Without the key, a new host follows the cluster. */
@@ -59,10 +57,8 @@ public final class ProxyPlanner {
         if (proxy != null) {
             return proxy.enabled() ? List.of(proxy.httpPort(), proxy.httpsPort()) : List.of();
         }
-        JsonView current = cluster == null ? JsonView.EMPTY : cluster.proxy();
-        return current.flag("Enabled")
-                ? List.of((int) current.number("HTTPPort"), (int) current.number("HTTPSPort"))
-                : List.of();
+        ProxyDetails current = current(cluster);
+        return current.enabled() ? List.of(current.httpPort(), current.httpsPort()) : List.of();
     }
 
     static List<FirewallRule> rules(InventoryHost host, List<Integer> ports, Collection<String> sources) {
@@ -79,9 +75,9 @@ public final class ProxyPlanner {
         if (ports(host, cluster).isEmpty()) {
             return List.of();
         }
-        ProxyRouting.Tunnel tunnel = proxy == null ? null : proxy.routing().tunnel();
+        TunnelSettings tunnel = proxy == null ? null : proxy.routing().tunnel();
         if (tunnel == null) {
-            tunnel = ProxyRouting.Tunnel.of(cluster == null ? JsonView.EMPTY : cluster.proxy());
+            tunnel = current(cluster).tunnel();
         }
         int port = tunnel.port();
         // A firewall lists a single address without a prefix length.
@@ -95,33 +91,39 @@ public final class ProxyPlanner {
 
     Map<ClusterStep, String> steps(@Nullable ClusterFacts cluster) {
         Map<ClusterStep, String> steps = new EnumMap<>(ClusterStep.class);
-        JsonView current = cluster == null ? JsonView.EMPTY : cluster.proxy();
+        ProxyDetails current = current(cluster);
         if (proxy == null) {
             return steps;
         }
-        if (!proxy.acme().isEmpty() && (cluster == null || !matches(cluster.acme(), proxy.acme()))) {
+        if (proxy.acme() != null
+                && (cluster == null
+                        || !cluster.acme().enabled()
+                        || !cluster.acme().options().equals(proxy.acme()))) {
             steps.put(ClusterStep.ACME, "order certificates with ACME, which accepts the CA's terms of service");
         }
         List<String> changes = proxy.routing().changes(current);
-        if (proxy.enabled() && !(changes.isEmpty() && matches(current, settings(proxy)))) {
+        if (proxy.enabled() && !(changes.isEmpty() && matches(current, proxy))) {
             steps.put(
                     ClusterStep.PROXY,
-                    (current.flag("Enabled") ? "configure" : "start") + " the HTTPS proxy on ports " + proxy.httpPort()
+                    (current.enabled() ? "configure" : "start") + " the HTTPS proxy on ports " + proxy.httpPort()
                             + " and " + proxy.httpsPort()
                             + (changes.isEmpty() ? "" : ": " + String.join(", ", changes)));
-        } else if (!proxy.enabled() && current.flag("Enabled")) {
+        } else if (!proxy.enabled() && current.enabled()) {
             steps.put(ClusterStep.PROXY, "stop the HTTPS proxy");
         }
         return steps;
     }
 
-    private static boolean matches(JsonView current, Map<String, Object> wanted) {
-        return current.flag("Enabled")
-                && wanted.entrySet().stream().allMatch(field -> switch (field.getValue()) {
-                    case Long number -> number == current.number(field.getKey());
-                    case List<?> list -> list.equals(current.strings(field.getKey()));
-                    case Object text -> text.equals(current.text(field.getKey()));
-                });
+    private static ProxyDetails current(@Nullable ClusterFacts cluster) {
+        return cluster == null ? ProxyDetails.UNCONFIGURED : cluster.proxy();
+    }
+
+    private boolean matches(ProxyDetails current, ProxySection wanted) {
+        return current.enabled()
+                && current.httpPort() == wanted.httpPort()
+                && current.httpsPort() == wanted.httpsPort()
+                && current.lanSubnets().equals(wanted.lanSubnets())
+                && (lanDomain.isEmpty() || current.lanDomain().equals(lanDomain));
     }
 
     /**
@@ -131,7 +133,7 @@ public final class ProxyPlanner {
     List<String> warnings(Observation observed) {
         List<String> warnings = new ArrayList<>();
         ClusterFacts cluster = observed.cluster();
-        boolean running = cluster != null && cluster.proxy().flag("Enabled");
+        boolean running = cluster != null && cluster.proxy().enabled();
         boolean enabled = proxy == null ? running : proxy.enabled();
         observed.hosts().forEach((host, facts) -> {
             if (enabled && !host.runsSkep() && facts.machine().docker().unfiltered()) {

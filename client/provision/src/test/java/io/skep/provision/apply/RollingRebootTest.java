@@ -2,8 +2,11 @@ package io.skep.provision.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,11 +30,12 @@ final class RollingRebootTest {
         "alone, oak, true",
         "promoting, elm, true"
     })
-    void bothNodesOfAVolumeWaitUntilItIsInSync(String state, String node, boolean waits) {
+    void bothNodesOfAVolumeWaitUntilItIsInSync(String state, String node, boolean waits) throws IOException {
         JsonView volume = new JsonView(
                 Map.of("Name", "db", "NodeID", "oak", "Replication", Map.of("State", state, "StandbyID", "elm")));
 
-        assertThat(RebootImpact.volumeObstacle(List.of(volume), node).contains("db is not in sync"))
+        assertThat(RebootImpact.volumeObstacle(List.of(JsonDecoder.read(VolumeDetails.class, volume)), node)
+                        .contains("db is not in sync"))
                 .isEqualTo(waits);
     }
 
@@ -58,8 +62,8 @@ final class RollingRebootTest {
                         new ApiClient.Limits(0, null, Duration.ZERO),
                         (_, status, _) -> new ApiStatusException(status, "")) {
                     @Override
-                    public JsonView find(String path) {
-                        return path.contains("one-off")
+                    public JsonView send(ApiRequest request) {
+                        return request.path().contains("one-off")
                                 ? new JsonView(List.of(
                                         Map.of("Name", "db.run.1", "NodeID", "elm", "DesiredState", desiredState)))
                                 : JsonView.EMPTY;

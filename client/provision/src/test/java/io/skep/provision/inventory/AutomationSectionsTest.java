@@ -3,8 +3,10 @@ package io.skep.provision.inventory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.common.JsonView;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,8 +31,13 @@ class AutomationSectionsTest {
                 .automation();
     }
 
-    private static Map<String, Object> request(@Nullable Map<String, ApiSettings> section) throws IOException {
-        return Objects.requireNonNull(section).values().iterator().next().request();
+    /** Returns the JSON of the first entry, without empty strings. */
+    private static <T extends Record> Map<String, @Nullable Object> request(
+            @Nullable Map<String, ApiSettings<T>> section) throws IOException {
+        Map<String, @Nullable Object> json = JsonEncoder.object(
+                Objects.requireNonNull(section).values().iterator().next().request());
+        json.values().removeIf(""::equals);
+        return json;
     }
 
     @Test
@@ -58,8 +65,8 @@ class AutomationSectionsTest {
                         "Password",
                         "honey",
                         "DelaySeconds",
-                        300L));
-        Map<String, Object> stack = request(sections.stacks());
+                        new BigDecimal(300)));
+        Map<String, @Nullable Object> stack = request(sections.stacks());
         assertThat(stack).containsEntry("NoSafe", true).containsEntry("SSHKey", "one\ntwo\n");
         assertThat(JsonView.read(Base64.getUrlDecoder().decode(new JsonView(stack).text("RegistryLogins", "forge")))
                         .texts())

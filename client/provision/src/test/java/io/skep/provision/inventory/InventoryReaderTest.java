@@ -56,9 +56,7 @@ final class InventoryReaderTest {
         assertThat(inventory.daemon()).isEqualTo(Map.of("lan-domain", "home"));
         assertThat(inventory.backup())
                 .isEqualTo(new Inventory.BackupTarget(
-                        "sftp:me@nas:/b",
-                        Map.of("IntervalSeconds", 5400L, "OffsetSeconds", 10_800L, "KeepLast", 2L),
-                        null));
+                        "sftp:me@nas:/b", new Inventory.Schedule(5400L, 10_800L, 2L, null, null, null), null));
     }
 
     @Test

@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.provision.ssh.SshTarget;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlReader;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -64,8 +66,10 @@ final class InventoryValuesTest {
             keep-monthly: 10000 | KeepMonthly     | 10000
             """)
     void readsBackupSchedules(String setting, String field, long value) throws YamlException {
-        assertThat(read("elm", "backup: {repository: /b, " + setting + "}").backup())
-                .isEqualTo(new Inventory.BackupTarget("/b", Map.of(field, value), null));
+        Inventory.BackupTarget backup = Objects.requireNonNull(
+                read("elm", "backup: {repository: /b, " + setting + "}").backup());
+        assertThat(JsonEncoder.object(backup.schedule().request(null)))
+                .isEqualTo(JsonEncoder.tree(Map.of(field, value)));
     }
 
     @ParameterizedTest

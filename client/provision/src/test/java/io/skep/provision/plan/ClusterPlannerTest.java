@@ -3,6 +3,10 @@ package io.skep.provision.plan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.proxy.AcmeStatus;
+import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.provision.host.DaemonFacts;
@@ -136,7 +140,7 @@ final class ClusterPlannerTest {
                 options);
     }
 
-    private void createCluster(String... nodes) {
+    private void createCluster(String... nodes) throws IOException {
         oak.join("root");
         cluster = new ClusterFacts(
                 "cluster",
@@ -150,9 +154,9 @@ final class ClusterPlannerTest {
                 "pinned",
                 Map.of(),
                 false,
-                JsonView.EMPTY,
-                JsonView.EMPTY,
-                JsonView.EMPTY,
+                JsonDecoder.read(BackupOverview.class, JsonView.EMPTY),
+                ProxyDetails.UNCONFIGURED,
+                JsonDecoder.read(AcmeStatus.class, JsonView.EMPTY),
                 false);
     }
 
@@ -167,7 +171,7 @@ final class ClusterPlannerTest {
     }
 
     @Test
-    void checksAllHostsFirst() {
+    void checksAllHostsFirst() throws IOException {
         assertThat(plan().problems()).isEmpty();
         assertProblem(host -> host.architecture = "armv7l", "unsupported architecture armv7l");
         assertProblem(host -> host.architecture = "arm64", "no Skep package for arm64");
@@ -199,7 +203,7 @@ final class ClusterPlannerTest {
     }
 
     @Test
-    void prunesOnlyOnRequestAndWhenAllHostsRespond() {
+    void prunesOnlyOnRequestAndWhenAllHostsRespond() throws IOException {
         createCluster("oak", "elm", "ash");
         elm.join("root");
         assertThat(plan().removals()).isEmpty();
@@ -211,7 +215,7 @@ final class ClusterPlannerTest {
     }
 
     @Test
-    void rejoinsARemovedNode() {
+    void rejoinsARemovedNode() throws IOException {
         createCluster("oak");
         elm.join("root");
         assertThat(plan().with(HostStep.REJOIN)).hasSize(1);

@@ -2,6 +2,10 @@ package io.skep.provision.plan;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.skep.apitypes.backup.BackupOverview;
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.proxy.AcmeStatus;
+import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.provision.host.DaemonFacts;
@@ -125,9 +129,9 @@ public final class PlanScenario {
                                 .collect(
                                         Collectors.toMap(node -> node.text("nodeId"), node -> node.strings("volumes"))),
                         false,
-                        yaml("Location: /backups, KeepLast: 3"),
-                        facts.getFirst().at("proxy"),
-                        facts.getFirst().at("acme"),
+                        JsonDecoder.read(BackupOverview.class, yaml("Location: /backups, KeepLast: 3")),
+                        JsonDecoder.read(ProxyDetails.class, facts.getFirst().at("proxy")),
+                        JsonDecoder.read(AcmeStatus.class, facts.getFirst().at("acme")),
                         false);
         List<SkepPackage> packages = Stream.of("tar.gz", "deb")
                 .map(format -> new SkepPackage(Path.of("skep." + format), format, "x64", packaged, "2.38"))

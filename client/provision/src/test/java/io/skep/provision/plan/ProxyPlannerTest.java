@@ -3,12 +3,15 @@ package io.skep.provision.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.provision.host.FirewallRule;
-import io.skep.provision.inventory.ProxyRouting;
+import io.skep.provision.inventory.Inventory;
+import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.plan.ClusterPlan.ClusterStep;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,7 +74,12 @@ final class ProxyPlannerTest {
         ClusterPlan kept = plan(set, "proxy: {lan-subnets: []}");
         assertThat(kept.steps()).doesNotContainKey(ClusterStep.PROXY);
         assertThat(kept.hosts().getLast().rules()).contains(new FirewallRule("172.16.0.5", 8480, "tcp"));
-        assertThat(new ProxyRouting(null, null, true, null).request()).isEqualTo(Map.of("RequestLog", true));
+        Inventory file = InventoryReader.read(Files.writeString(
+                directory.resolve("log.yaml"),
+                "{name: home, hosts: [{address: oak, role: manager}], proxy: {request-log: true}}"));
+        assertThat(JsonEncoder.object(new ProxyPlanner(file).request(Objects.requireNonNull(file.proxy()))))
+                .containsOnlyKeys("HTTPPort", "HTTPSPort", "LANSubnets", "RequestLog")
+                .containsEntry("RequestLog", true);
         assertThat(plan(set, "proxy: {outside-port: 0, tunnel: false, request-log: false}")
                         .steps()
                         .get(ClusterStep.PROXY))

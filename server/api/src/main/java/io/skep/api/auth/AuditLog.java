@@ -16,11 +16,16 @@ import io.skep.apitypes.access.RoleGrant;
 import io.skep.apitypes.dashboard.DashboardRoutes;
 import io.skep.apitypes.dashboard.DashboardSettings;
 import io.skep.apitypes.dashboard.InvitationRequest;
+import io.skep.apitypes.files.ShippedFileRoutes;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.apitypes.log.LogRoutes;
+import io.skep.apitypes.registry.RegistryChange;
+import io.skep.apitypes.registry.RegistryRoutes;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.apitypes.user.NewUser;
 import io.skep.apitypes.user.UserRoutes;
+import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonView;
 import io.skep.manager.ClusterAccess;
@@ -67,8 +72,8 @@ public final class AuditLog {
     /** Routes that change nothing, regardless of their HTTP method and required permission. */
     private static final Set<String> READ_ONLY_ROUTES = Set.of(
             AccessRoutes.CHECK.name(),
-            "POST /skep/stacks/check",
-            "POST /skep/files/missing",
+            StackRoutes.CHECK.name(),
+            ShippedFileRoutes.MISSING.name(),
             "POST /containers/{id}/wait",
             "POST /containers/{id}/resize",
             "POST /exec/{id}/resize",
@@ -144,7 +149,7 @@ public final class AuditLog {
     /** Returns the file and the backup that a request about a volume's files names, as options. */
     static String describeFile(String route, String uri) {
         StringBuilder text = new StringBuilder();
-        if (route.contains(" /skep/volumes/{name}/files")) {
+        if (route.contains(" " + VolumeFileRoutes.LIST.pattern())) {
             try {
                 new QueryStringDecoder(uri).parameters().forEach((name, values) -> {
                     if (name.matches("path|at|cluster") && !values.getFirst().isEmpty()) {
@@ -179,12 +184,13 @@ public final class AuditLog {
                     user.stacks(),
                     user.allowed());
         }
-        if (route.equals("POST /skep/registry")) {
+        if (route.equals(RegistryRoutes.CHANGE.name())) {
+            RegistryChange change = read(RegistryRoutes.CHANGE, body);
             return bounded(
-                    body.has("Remove")
-                            ? "remove " + body.text("Remove")
-                            : "enabled: " + (body.has("Enabled") ? body.flag("Enabled") : "unchanged")
-                                    + (body.flag("RemoveImages") ? ", remove all images" : ""));
+                    change.remove() != null
+                            ? "remove " + change.remove()
+                            : "enabled: " + Objects.toString(change.enabled(), "unchanged")
+                                    + (change.removeImages() ? ", remove all images" : ""));
         }
         return bounded(body.text("Name"));
     }

@@ -10,8 +10,11 @@ import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
 import io.skep.api.json.RecordJson;
 import io.skep.api.remote.RemoteContainers;
+import io.skep.apitypes.registry.RegistryRoutes;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonTree;
 import io.skep.common.SpecJsonMask;
 import io.skep.control.access.CallerPermissions;
@@ -105,15 +108,17 @@ public final class AuthorizationFilter implements Router.Interceptor {
                 Task task = ObjectLookup.find(visibleState(), Kind.TASK, call.path("id"));
                 yield AuthorizedStreams.wrap(request.endpoint().handle(call), () -> stillHasRole(task, Role.VIEWER));
             }
-            case "GET /distribution/{name...}/json", "GET /skep/image-volumes/{name...}" -> {
+            case String route
+            when route.equals("GET /distribution/{name...}/json") || route.equals(StackRoutes.IMAGE_VOLUMES.name()) -> {
                 String reason = new ImagePolicy(cluster().read(), permissions).denial(call.path("name"));
                 if (reason != null) {
                     throw new ApiException(403, "access denied for " + permissions.callerName() + ": " + reason);
                 }
                 yield null;
             }
-            case "POST /skep/registry" -> {
-                if (!call.json().has("Remove")) {
+            case String route
+            when route.equals(RegistryRoutes.CHANGE.name()) -> {
+                if (new TypedCall<>(RegistryRoutes.CHANGE, call).body().remove() == null) {
                     throw new ApiException(
                             403,
                             "access denied for " + permissions.callerName()

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.JsonIn;
+import io.skep.apitypes.dashboard.AppLoginLink;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.login.AppLogins;
 import io.skep.control.proxy.RouteTable;
@@ -35,9 +35,9 @@ final class AppHandoff {
     private AppHandoff() {}
 
     /** Returns the URL that logs a browser in to the app that sent it. */
-    static String url(ClusterState cluster, BrowserSession session, JsonIn request, Instant now) {
-        String host = request.text("Host");
-        String state = request.text("State");
+    static String url(ClusterState cluster, BrowserSession session, AppLoginLink.Request request, Instant now) {
+        String host = request.host();
+        String state = request.state();
         if (!STATE.matcher(state).matches()) {
             throw new ApiException(400, "this login link is incomplete; open the app again");
         }
@@ -48,7 +48,7 @@ final class AppHandoff {
         String code = signer.getId() + "." + expiry + "."
                 + sign(signer.getKey(), "code:" + host + ":" + expiry + ":" + state);
         return routes.url(route.toBuilder().setHost(host).build()) + "/.skep-login?code=" + code + "&to="
-                + URLEncoder.encode(request.text("Path"), UTF_8);
+                + URLEncoder.encode(request.path(), UTF_8);
     }
 
     /** Returns a route of a name that admits a user, preferring one that every client reaches. */

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
+import io.skep.apitypes.dashboard.PasskeyAssertion;
+import io.skep.apitypes.dashboard.PasskeyRegistration;
 import io.skep.common.Digests;
 import io.skep.control.login.DashboardSite;
 import io.skep.wire.Passkey;
@@ -40,13 +42,13 @@ final class PasskeyVerifier {
     }
 
     /** Verifies the result of {@code navigator.credentials.create}, and returns the new passkey. */
-    Passkey registration(DashboardSite site, JsonIn response) {
-        checkClientData(site, response, "webauthn.create");
+    Passkey registration(DashboardSite site, PasskeyRegistration response) {
+        checkClientData(site, response.clientData(), "webauthn.create");
         Passkey passkey = Passkey.newBuilder()
-                .setSignCount(checkAuthenticatorData(site, response))
-                .setCredentialId(response.bytes("CredentialID"))
-                .setPublicKey(response.bytes("PublicKey"))
-                .setAlgorithm(response.number32("Algorithm"))
+                .setSignCount(checkAuthenticatorData(site, response.authenticatorData()))
+                .setCredentialId(response.credentialId())
+                .setPublicKey(response.publicKey())
+                .setAlgorithm(response.algorithm())
                 .build();
         require(
                 passkey.getCredentialId().size() <= FIELD_BYTES_MAX
@@ -57,17 +59,17 @@ final class PasskeyVerifier {
     }
 
     /** Verifies the result of {@code navigator.credentials.get}, and returns its signature counter. */
-    int assertion(DashboardSite site, JsonIn response, Passkey passkey) {
-        checkClientData(site, response, "webauthn.get");
-        int signCount = checkAuthenticatorData(site, response);
+    int assertion(DashboardSite site, PasskeyAssertion response, Passkey passkey) {
+        checkClientData(site, response.clientData(), "webauthn.get");
+        int signCount = checkAuthenticatorData(site, response.authenticatorData());
         require(
-                response.bytes("CredentialID").equals(passkey.getCredentialId()) && isSigned(response, passkey),
+                response.credentialId().equals(passkey.getCredentialId()) && isSigned(response, passkey),
                 "invalid signature; choose another passkey");
         return signCount;
     }
 
-    private void checkClientData(DashboardSite site, JsonIn response, String type) {
-        JsonIn data = JsonIn.parse(response.bytes("ClientData").toByteArray());
+    private void checkClientData(DashboardSite site, ByteString clientData, String type) {
+        JsonIn data = JsonIn.parse(clientData.toByteArray());
         require(challenges.redeem(data.text("challenge")), "the challenge has expired; try again");
         require(data.text("type").equals(type), "expected a response of type " + type);
         require(
@@ -76,8 +78,7 @@ final class PasskeyVerifier {
     }
 
     /** Returns the signature counter. */
-    private static int checkAuthenticatorData(DashboardSite site, JsonIn response) {
-        ByteString data = response.bytes("AuthenticatorData");
+    private static int checkAuthenticatorData(DashboardSite site, ByteString data) {
         require(data.size() >= COUNTER_OFFSET + Integer.BYTES, "the authenticator's data is truncated");
         require(
                 data.startsWith(
@@ -89,12 +90,12 @@ final class PasskeyVerifier {
         return ByteBuffer.wrap(data.toByteArray()).getInt(COUNTER_OFFSET);
     }
 
-    private static boolean isSigned(JsonIn response, Passkey passkey) {
+    private static boolean isSigned(PasskeyAssertion response, Passkey passkey) {
         try {
             Signature verifier = verifierOf(passkey);
-            verifier.update(response.bytes("AuthenticatorData").toByteArray());
-            verifier.update(Digests.sha256().digest(response.bytes("ClientData").toByteArray()));
-            return verifier.verify(response.bytes("Signature").toByteArray());
+            verifier.update(response.authenticatorData().toByteArray());
+            verifier.update(Digests.sha256().digest(response.clientData().toByteArray()));
+            return verifier.verify(response.signature().toByteArray());
         } catch (GeneralSecurityException _) {
             return false;
         }

@@ -3,11 +3,20 @@ package io.skep.api.login;
 import com.google.protobuf.ByteString;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
-import io.skep.api.http.Call;
-import io.skep.api.http.JsonIn;
-import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
+import io.skep.api.http.TypedCall;
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.None;
+import io.skep.apitypes.dashboard.AppLoginLink;
+import io.skep.apitypes.dashboard.LoginClient;
+import io.skep.apitypes.dashboard.PasskeyAssertion;
+import io.skep.apitypes.dashboard.PasskeyChallenge;
+import io.skep.apitypes.dashboard.PasskeyRegistration;
+import io.skep.apitypes.dashboard.SessionCalls;
+import io.skep.apitypes.dashboard.SessionReference;
+import io.skep.apitypes.dashboard.SessionUser;
+import io.skep.apitypes.dashboard.StartedSession;
 import io.skep.common.network.ProxySyntax;
 import io.skep.control.login.AppLogins;
 import io.skep.control.login.DashboardLogins;
@@ -20,8 +29,8 @@ import io.skep.wire.DashboardLogin;
 import io.skep.wire.UpdateDashboardLogins;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * The private protocol of the dashboard's socket. The dashboard's process has no permissions of its own: a connection
@@ -37,21 +46,19 @@ public final class SessionEndpoints {
 
     /** One request. Its caller is anonymous until the request has named a login. */
     private static final class Attempt {
-        final JsonIn body;
+
         final DashboardSite site;
         ApiCaller caller = ApiCaller.getDefaultInstance();
 
-        Attempt(JsonIn body, DashboardSite site) {
-            this.body = body;
+        Attempt(DashboardSite site) {
+
             this.site = site;
         }
 
-        ByteString hashOf(String field) {
-            return LoginTokens.hash(site, body.text(field));
+        ByteString hashOf(String token) {
+            return LoginTokens.hash(site, token);
         }
     }
-
-    private static final String CHALLENGE = "/login/challenge";
 
     private final ClusterProvider clusterProvider;
     private final Auditor audit;
@@ -67,43 +74,44 @@ public final class SessionEndpoints {
     /** Returns the router for one connection, which {@code bind} binds to a session. */
     public Router router(Consumer<BrowserSession> bind) {
         Router router = new Router();
-        router.add("POST", "/login/attach", call -> {
+        router.add(SessionCalls.ATTACH, call -> {
             BrowserSession session = session(call);
             if (session.isGuest()) {
                 // The page then goes to the login, which lists the guest's apps.
                 throw new ApiException(401, "guests have no access to the dashboard");
             }
             bind.accept(session);
-            return Reply.empty(200);
+            return None.NONE;
         });
-        router.add("POST", "/login/logout", this::logOut);
-        router.add("POST", "/login/self", this::self);
-        router.add("POST", "/login/app", this::openApp);
-        addLimited(router, CHALLENGE, this::challenge);
-        addLimited(router, "/login/register", this::register);
-        addLimited(router, "/login/passkey", this::logIn);
+        router.add(SessionCalls.LOG_OUT, call -> logOut(session(call)));
+        router.add(SessionCalls.SELF, call -> self(session(call)));
+        router.add(SessionCalls.OPEN_APP, call -> openApp(call.query(), call.body()));
+        addLimited(router, SessionCalls.CHALLENGE, this::challenge);
+        addLimited(router, SessionCalls.REGISTER, this::register);
+        addLimited(router, SessionCalls.LOG_IN, this::logIn);
         return router;
     }
 
     /** Requests over the limit are not audited, so that they cannot flood the log. */
-    private void addLimited(Router router, String path, Function<Attempt, Reply> endpoint) {
-        router.add("POST", path, call -> {
-            InetAddress client = client(call);
+    private <B, R> void addLimited(
+            Router router, ApiRoute<LoginClient, B, R> route, BiFunction<Attempt, B, R> endpoint) {
+        router.add(route, Router.InputMode.WHOLE, call -> {
+            InetAddress client = client(call.query());
             if (!limit.tryAcquire(client)) {
                 throw new ApiException(429, "too many login attempts from your address; try again in a minute");
             }
-            Attempt attempt = new Attempt(call.json(), site());
+            Attempt attempt = new Attempt(site());
             Reply reply;
             try {
-                reply = endpoint.apply(attempt);
+                reply = call.reply(endpoint.apply(attempt, call.body()));
             } catch (ApiException | CommandException e) {
-                reply = router.errorReply("POST", path, e);
+                reply = router.errorReply(route.method(), route.pattern(), e);
             }
-            if (!path.equals(CHALLENGE) || reply.status() != 200) {
+            if (!route.equals(SessionCalls.CHALLENGE) || reply.status() != 200) {
                 audit.add(
                         attempt.caller,
                         client.getHostAddress(),
-                        "POST " + path,
+                        route.name(),
                         attempt.caller.getLoginId(),
                         reply.status());
             }
@@ -111,9 +119,9 @@ public final class SessionEndpoints {
         });
     }
 
-    private static InetAddress client(Call call) {
+    private static InetAddress client(LoginClient query) {
         try {
-            return InetAddress.ofLiteral(call.query("client"));
+            return InetAddress.ofLiteral(query.client());
         } catch (IllegalArgumentException _) {
             throw new ApiException(400, "invalid client address from the proxy: expected an IP address");
         }
@@ -127,55 +135,56 @@ public final class SessionEndpoints {
         return site;
     }
 
-    private BrowserSession session(Call call) {
+    private BrowserSession session(TypedCall<LoginClient, SessionReference, ?> call) {
+        return session(call.query(), call.body().session());
+    }
+
+    private BrowserSession session(LoginClient query, String token) {
         ClusterAccess cluster = clusterProvider.cluster();
         DashboardSite site = site();
-        ByteString hash = LoginTokens.hash(site, call.json().text("Session"));
+        ByteString hash = LoginTokens.hash(site, token);
         // A known session needs no quorum. An unknown one may just have started on another manager.
         DashboardLogin login = DashboardLogins.bySession(cluster.localState(), hash, cluster.now())
                 .or(() -> DashboardLogins.bySession(cluster.read(), hash, cluster.now()))
                 .orElseThrow(BrowserSession::missing);
         return new BrowserSession(
-                DashboardLogins.caller(login), login.getUser(), client(call).getHostAddress(), site, hash);
+                DashboardLogins.caller(login), login.getUser(), client(query).getHostAddress(), site, hash);
     }
 
-    private Reply challenge(Attempt attempt) {
-        DashboardLogin invited = attempt.body.has("Invitation") ? invited(attempt) : null;
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Challenge", challenges.issue());
-            if (invited != null) {
-                out.text("ID", invited.getId());
-                out.text("User", invited.getUser());
-                out.text("Role", DashboardLogins.roleName(invited));
-            }
-        }));
+    private PasskeyChallenge challenge(Attempt attempt, PasskeyChallenge.Request request) {
+        if (request.invitation() == null) {
+            return new PasskeyChallenge(challenges.issue(), null, null, null);
+        }
+        DashboardLogin invited = invited(attempt, request.invitation());
+        return new PasskeyChallenge(
+                challenges.issue(), invited.getId(), invited.getUser(), DashboardLogins.roleName(invited));
     }
 
-    private DashboardLogin invited(Attempt attempt) {
+    private DashboardLogin invited(Attempt attempt, String invitation) {
         ClusterAccess cluster = clusterProvider.cluster();
-        DashboardLogin login = DashboardLogins.byInvitation(cluster.read(), attempt.hashOf("Invitation"), cluster.now())
+        DashboardLogin login = DashboardLogins.byInvitation(cluster.read(), attempt.hashOf(invitation), cluster.now())
                 .orElseThrow(() -> new ApiException(403, DashboardLogins.INVALID_INVITATION));
         attempt.caller = DashboardLogins.caller(login);
         return login;
     }
 
-    private Reply register(Attempt attempt) {
-        DashboardLogin login = invited(attempt);
+    private StartedSession register(Attempt attempt, PasskeyRegistration response) {
+        DashboardLogin login = invited(attempt, response.invitation());
         String token = LoginTokens.next();
         execute(UpdateDashboardLogins.newBuilder()
                 .setRegister(UpdateDashboardLogins.Register.newBuilder()
-                        .setInvitationHash(attempt.hashOf("Invitation"))
-                        .setPasskey(verifier.registration(attempt.site, attempt.body))
+                        .setInvitationHash(attempt.hashOf(response.invitation()))
+                        .setPasskey(verifier.registration(attempt.site, response))
                         .setSessionHash(LoginTokens.hash(attempt.site, token))));
         return started(login, token);
     }
 
-    private Reply logIn(Attempt attempt) {
+    private StartedSession logIn(Attempt attempt, PasskeyAssertion response) {
         DashboardLogin login = clusterProvider
                 .cluster()
                 .read()
                 .dashboardLogins()
-                .get(attempt.body.bytes("UserHandle").toStringUtf8());
+                .get(response.userHandle().toStringUtf8());
         if (login == null || !login.hasPasskey()) {
             throw new ApiException(403, DashboardLogins.UNKNOWN_PASSKEY);
         }
@@ -184,50 +193,40 @@ public final class SessionEndpoints {
         execute(UpdateDashboardLogins.newBuilder()
                 .setLogIn(UpdateDashboardLogins.LogIn.newBuilder()
                         .setLoginId(login.getId())
-                        .setSignCount(verifier.assertion(attempt.site, attempt.body, login.getPasskey()))
+                        .setSignCount(verifier.assertion(attempt.site, response, login.getPasskey()))
                         .setSessionHash(LoginTokens.hash(attempt.site, token))));
         return started(login, token);
     }
 
-    private static Reply started(DashboardLogin login, String token) {
-        return Reply.json(JsonOut.object(out -> {
-            out.text("Session", token);
-            out.number("LifetimeSeconds", login.getSessionLifetime().getSeconds());
-        }));
+    private static StartedSession started(DashboardLogin login, String token) {
+        return new StartedSession(token, login.getSessionLifetime().getSeconds());
     }
 
     /** Describes a session's user, with the apps that admit them. */
-    private Reply self(Call call) {
-        BrowserSession session = session(call);
+    private SessionUser self(BrowserSession session) {
         RouteTable routes = RouteTable.of(clusterProvider.cluster().localState());
         List<String> apps = routes.routes().stream()
                 .filter(route -> AppLogins.admits(route, session.user()) && ProxySyntax.isHost(route.getHost()))
                 .map(routes::url)
                 .toList();
-        return Reply.json(JsonOut.object(out -> {
-            out.text("User", session.user());
-            out.flag("Guest", session.isGuest());
-            out.texts("Apps", apps);
-        }));
+        return new SessionUser(session.user(), session.isGuest(), apps);
     }
 
-    private Reply openApp(Call call) {
-        BrowserSession session = session(call);
+    private AppLoginLink openApp(LoginClient query, AppLoginLink.Request request) {
+        BrowserSession session = session(query, request.session());
         ClusterAccess cluster = clusterProvider.cluster();
-        String url = AppHandoff.url(cluster.localState(), session, call.json(), cluster.now());
-        return Reply.json(JsonOut.object(out -> out.text("URL", url)));
+        return new AppLoginLink(AppHandoff.url(cluster.localState(), session, request, cluster.now()));
     }
 
-    private Reply logOut(Call call) {
-        BrowserSession session = session(call);
+    private None logOut(BrowserSession session) {
         execute(UpdateDashboardLogins.newBuilder().setLogOut(session.tokenHash()));
         audit.add(
                 session.caller(),
                 session.client(),
-                "POST /login/logout",
+                SessionCalls.LOG_OUT.name(),
                 session.caller().getLoginId(),
                 200);
-        return Reply.empty(200);
+        return None.NONE;
     }
 
     private void execute(UpdateDashboardLogins.Builder change) {

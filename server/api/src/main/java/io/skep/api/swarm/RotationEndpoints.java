@@ -23,7 +23,6 @@ import io.skep.wire.RotateData;
 import io.skep.wire.Rotation;
 import io.skep.wire.Service;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -177,10 +176,5 @@ public final class RotationEndpoints {
                         .map(service -> user(
                                 service, current.isRolling() ? RotationProgress.of(state, service, current) : null))
                         .toList());
-    }
-
-    /** Returns the API's spelling of a constant. */
-    static String word(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

@@ -28,7 +28,7 @@ final class PasskeyPropertiesTest {
     private static final DashboardSite SITE = new DashboardSite("skep.home", 443);
 
     private final LoginChallenges challenges = new LoginChallenges(() -> 0);
-    private final PasskeyVerifier verifier = new PasskeyVerifier(challenges);
+    private final JsonPasskeyVerifier verifier = new JsonPasskeyVerifier(challenges);
 
     /** Replaces bytes at a position, which wraps around; always changes its input. */
     record Edit(int position, int removed, String inserted) implements UnaryOperator<String> {

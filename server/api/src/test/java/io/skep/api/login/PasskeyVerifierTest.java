@@ -22,7 +22,7 @@ class PasskeyVerifierTest {
 
     private final AtomicLong nanos = new AtomicLong();
     private final LoginChallenges challenges = new LoginChallenges(nanos::get);
-    private final PasskeyVerifier verifier = new PasskeyVerifier(challenges);
+    private final JsonPasskeyVerifier verifier = new JsonPasskeyVerifier(challenges);
 
     private JsonIn response(SoftwarePasskey device, String operation) throws GeneralSecurityException {
         return JsonIn.parse(device.respond(operation, challenges.issue()).getBytes(UTF_8));

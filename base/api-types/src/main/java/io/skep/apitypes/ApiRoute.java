@@ -8,7 +8,7 @@ import java.util.List;
  * An endpoint with the types of its query ({@code Q}), request body ({@code B}) and response ({@code R}).
  *
  * @param pattern a path with parameters in braces: {@code {id}} matches one segment, and {@code {name...}} one or more
- * @param statuses those of a success, the usual one first
+ * @param statuses those of a success, the usual one first; with another one, a response that is an object is empty
  */
 public record ApiRoute<Q, B, R>(
         String method,

@@ -5,6 +5,7 @@ import io.skep.api.auth.RoutePermissions;
 import io.skep.api.json.EnumNames;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.ErrorResponse;
+import io.skep.apitypes.None;
 import io.skep.apitypes.Payload;
 import io.skep.apitypes.json.JsonField;
 import java.util.List;
@@ -100,7 +101,15 @@ final class OpenApiDocument {
             ObjectNode response = responses
                     .putObject(Integer.toString(status))
                     .put("description", HttpResponseStatus.valueOf(status).reasonPhrase());
-            if (route.response().form() != Payload.Form.ABSENT) {
+            if (route.response().form() == Payload.Form.OBJECT
+                    && status != route.statuses().getFirst()) {
+                content(
+                        response,
+                        new Payload<>(
+                                Payload.Form.OBJECT,
+                                None.class,
+                                route.response().mediaType()));
+            } else if (route.response().form() != Payload.Form.ABSENT) {
                 content(response, route.response());
             }
         }

@@ -75,7 +75,7 @@ const setAvailability = (node, label, availability, preview) => ({
  * @returns {Action}
  */
 function drain(node) {
-  const path = `skep/nodes/${node.ID}/drain`;
+  const path = /** @type {const} */ (`skep/nodes/${node.ID}/drain`);
   /** @returns {import('../lib/query.js').Result<Api.DrainPlan>} */
   const plan = () => query(path, () => get(path), 5000);
   const preview = () => [

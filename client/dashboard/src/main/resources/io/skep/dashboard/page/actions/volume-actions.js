@@ -13,7 +13,7 @@ import { notice, whenLoaded } from '../ui/components.js';
 const NOT_PINNED = 'Only pinned volumes can be moved, and only pinned and shared ones backed up. See: skep volume policy pinned';
 
 /** @param {Api.Volume} volume */
-const pathOf = (volume) => `skep/volumes/${encodeURIComponent(volume.Name)}`;
+const pathOf = (volume) => /** @type {const} */ (`skep/volumes/${encodeURIComponent(volume.Name)}`);
 
 const activeNodes = () => sortedNodes().filter((node) => nodeStatus(node).tone === 'ok').map(({ ID }) => ({ value: ID, label: nodeName(ID) }));
 

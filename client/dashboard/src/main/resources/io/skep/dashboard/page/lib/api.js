@@ -10,14 +10,19 @@ const UNREACHABLE = isHosted ? 'The cluster is unreachable. Check your connectio
 
 /** @typedef {Record<string, string | number | boolean | object | undefined>} Parameters */
 
+/** Docker Engine and Skep before 0.5 send no code. */
+const CODES_OF_OLDER_PEERS = /** @type {const} */ ([['page not found', 'unknown_route'], ['update out of sequence', 'version_conflict']]);
+
 export class ApiError extends Error {
   /**
    * @param {number} status 0 if the dashboard's server is unreachable
    * @param {string} message
+   * @param {Api.ErrorResponse['code']} [code]
    */
-  constructor(status, message) {
+  constructor(status, message, code) {
     super(message);
     this.status = status;
+    this.code = code ?? CODES_OF_OLDER_PEERS.find(([text]) => message.includes(text))?.[1];
   }
 }
 
@@ -25,7 +30,7 @@ export class ApiError extends Error {
  * Returns whether a request failed because the manager is a Docker Engine or an older version of Skep.
  * @param {unknown} error
  */
-export const isUnsupported = (error) => error instanceof ApiError && error.status === 404 && error.message.includes('page not found');
+export const isUnsupported = (error) => error instanceof ApiError && error.code === 'unknown_route';
 
 /** @param {Parameters} parameters objects are sent as JSON */
 function queryString(parameters) {
@@ -58,12 +63,13 @@ function showLogin() {
 async function readError(response) {
   const text = await response.text();
   if (response.status === 403 && text === '') {
-    return 'This session belongs to an earlier run of skep dashboard. Open the URL that it prints now.';
+    return new ApiError(403, 'This session belongs to an earlier run of skep dashboard. Open the URL that it prints now.');
   }
   try {
-    return String(JSON.parse(text).message ?? text);
+    const { message, code } = JSON.parse(text);
+    return new ApiError(response.status, String(message ?? text), code);
   } catch {
-    return text || `HTTP status ${response.status}`;
+    return new ApiError(response.status, text || `HTTP status ${response.status}`);
   }
 }
 
@@ -82,7 +88,7 @@ async function send(method, url, body, signal) {
     showLogin();
   }
   if (!response.ok) {
-    throw new ApiError(response.status, await readError(response));
+    throw await readError(response);
   }
   return response;
 }
@@ -98,17 +104,19 @@ export const call = (method, path, parameters = {}, body = undefined, signal = u
   send(method, apiUrl(path, parameters), body, signal);
 
 /**
- * @param {string} path
+ * @template {string} Path
+ * @param {Path} path
  * @param {Parameters} [parameters]
- * @returns {Promise<any>}
+ * @returns {Promise<Api.Response<'get', Path>>}
  */
 export const get = async (path, parameters) => (await call('GET', path, parameters)).json();
 
 /**
- * @param {string} path
- * @param {unknown} body
+ * @template {string} Path
+ * @param {Path} path
+ * @param {Api.Request<Path>} body
  * @param {Parameters} [parameters]
- * @returns {Promise<any>}
+ * @returns {Promise<Api.Response<'post', Path>>}
  */
 export const post = async (path, body, parameters) => JSON.parse((await (await call('POST', path, parameters, body)).text()) || '{}');
 
@@ -125,7 +133,7 @@ export async function updateSpec(path, change, parameters) {
     try {
       return await post(`${path}/update`, Spec, { version: Version.Index, ...parameters });
     } catch (error) {
-      if (attempt === UPDATE_ATTEMPTS_MAX || !(error instanceof ApiError && error.message.includes('update out of sequence'))) {
+      if (attempt === UPDATE_ATTEMPTS_MAX || !(error instanceof ApiError && error.code === 'version_conflict')) {
         throw error;
       }
     }
@@ -165,10 +173,11 @@ export async function streamBytes(path, parameters, signal, onChunk) {
 
 /**
  * Reads a stream with one JSON object per line.
- * @param {string} path
+ * @template {string} Path
+ * @param {Path} path
  * @param {Parameters} parameters
  * @param {AbortSignal} signal
- * @param {(object: any) => void} onObject
+ * @param {(object: Api.Response<'get', Path>) => void} onObject
  */
 export function streamJson(path, parameters, signal, onObject) {
   const decoder = new TextDecoder();

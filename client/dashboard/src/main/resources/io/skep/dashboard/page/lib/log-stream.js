@@ -76,6 +76,7 @@ export const searchLogs = (name, options, signal, onLine) =>
     if (entry.Warning) {
       onLine({ stream: 'notice', time: '', taskId: '', text: `Warning: ${entry.Warning}` });
     } else if (entry.Time) {
-      onLine({ stream: entry.Stream, time: entry.Time, taskId: entry.TaskID ?? '', source: entry.Source, text: plainText(entry.Text) });
+      const stream = entry.Stream === 'stderr' ? 'stderr' : 'stdout';
+      onLine({ stream, time: entry.Time, taskId: entry.TaskID ?? '', source: entry.Source, text: plainText(entry.Text ?? '') });
     }
   });

@@ -38,9 +38,10 @@ export function query(key, load, maxAgeMillis, revision = '') {
 
 /**
  * Polls an API endpoint.
- * @param {string} path
+ * @template {string} Path
+ * @param {Path} path
  * @param {import('./api.js').Parameters} [parameters]
- * @returns {Result<any>}
+ * @returns {Result<Api.Response<'get', Path>>}
  */
 export const poll = (path, parameters = {}, maxAgeMillis = 4000) =>
   query(`${path} ${JSON.stringify(parameters)}`, () => get(path, parameters), maxAgeMillis);

@@ -5,30 +5,32 @@ import { query } from '../lib/query.js';
 import { cluster } from './cluster.js';
 import { nodeName, serviceError, serviceStatus } from './model.js';
 
+/** @type {Pick<Api.Finding, 'Code' | 'Details' | 'Hints'>} */
+const DERIVED = { Code: 'unknown', Details: [], Hints: [] };
+
 /**
  * Derives the most important findings for a manager without /skep/status.
  * @returns {Promise<Api.Status>}
  */
 async function deriveStatus() {
-  /** @type {Api.Condition[]} */
   const conditions = await get('skep/conditions').then((response) => response.Conditions ?? [], () => []);
   const ownNodeId = conditions.length > 0 ? (await get('info')).Swarm.NodeID : '';
   const nodes = [...cluster.nodes.values()];
   /** @type {Api.Finding[]} */
   const findings = [];
   for (const { ID, Status } of nodes.filter((node) => node.Status.State !== 'ready')) {
-    findings.push({ Severity: 'critical', Kind: 'node', ObjectType: 'node', ID, Name: nodeName(ID), Message: `is ${Status.State}` });
+    findings.push({ ...DERIVED, Severity: 'critical', Kind: 'node', ObjectType: 'node', ID, Name: nodeName(ID), Message: `is ${Status.State}` });
   }
   for (const service of cluster.services.values()) {
     const { tone, label } = serviceStatus(service);
     if (tone === 'critical' || tone === 'warning') {
       const Details = [serviceError(service)];
-      findings.push({ Severity: tone, Kind: 'service', ObjectType: 'service', ID: service.ID, Name: service.Spec.Name, Message: label, Details });
+      findings.push({ ...DERIVED, Severity: tone, Kind: 'service', ObjectType: 'service', ID: service.ID, Name: service.Spec.Name, Message: label, Details });
     }
   }
   for (const { Node, Message, Fix } of conditions) {
     const ID = nodes.find((node) => nodeName(node.ID) === Node)?.ID ?? ownNodeId;
-    findings.push({ Severity: 'warning', Kind: 'condition', ObjectType: 'node', ID, Name: nodeName(ID), Message, Details: Fix?.split('\n') });
+    findings.push({ ...DERIVED, Severity: 'warning', Kind: 'condition', ObjectType: 'node', ID, Name: nodeName(ID), Message, Details: Fix?.split('\n') });
   }
   return { Findings: findings };
 }
@@ -38,8 +40,15 @@ const loadStatus = () => get('skep/status').catch((error) => (isUnsupported(erro
 
 export const clusterStatus = () => query('status', loadStatus, 4000, String(cluster.loaded));
 
+/** @param {Api.Finding['Severity']} severity */
+export const severityTone = (severity) => (severity === 'critical' ? 'critical' : 'warning');
+
 /** @param {string} id of a node, service or volume */
 export const findingsAbout = (id) => clusterStatus().data?.Findings.filter((finding) => finding.ID === id) ?? [];
+
+/** @param {Api.Finding} finding has no code before 0.5 */
+const runsButFails = ({ Code, Kind, Message }) =>
+  (Code ? Code === 'service_unreachable' || Code === 'service_crash_loop' : Kind === 'service' && Message.includes(', but '));
 
 /**
  * Only the findings tell that a service whose tasks all run is unreachable or keeps failing.
@@ -48,7 +57,7 @@ export const findingsAbout = (id) => clusterStatus().data?.Findings.filter((find
  */
 export function observedStatus(service) {
   const status = serviceStatus(service);
-  const finding = findingsAbout(service.ID).find(({ Kind, Message }) => Kind === 'service' && Message.includes(', but '));
+  const finding = findingsAbout(service.ID).find(runsButFails);
   if (status.tone !== 'ok' || !finding) {
     return status;
   }

@@ -8,7 +8,6 @@ const MAX_AGE_MILLIS = 30_000;
 /** A command that stands for all the operations that need the admin role. */
 export const ADMIN_ONLY = 'system ls';
 
-/** @returns {import('../lib/query.js').Result<{Name: string, Role: string}>} */
 export const currentUser = () => poll('skep/access/self', {}, MAX_AGE_MILLIS);
 
 /**

@@ -4,7 +4,6 @@ import { poll } from '../lib/query.js';
 
 const MAX_AGE_MILLIS = 10_000;
 
-/** @returns {import('../lib/query.js').Result<Api.Proxy>} */
 export const proxyStatus = () => poll('skep/proxy', {}, MAX_AGE_MILLIS);
 
 /** @param {Api.Service} service */

@@ -2,13 +2,11 @@
 
 import { poll } from '../lib/query.js';
 
-/** @returns {import('../lib/query.js').Result<{Services: Api.WatchedService[]}>} */
 export const imageUpdates = () => poll('skep/updates');
 
 /** @returns {import('../lib/query.js').Result<Api.StackUpdate[]>} newest first */
 export const stackUpdates = () => poll('skep/stack-updates');
 
-/** @returns {import('../lib/query.js').Result<Api.FollowedStack[]>} */
 export const followedStacks = () => poll('skep/followed-stacks');
 
 /**

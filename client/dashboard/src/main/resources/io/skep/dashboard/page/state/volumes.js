@@ -14,9 +14,12 @@ const TONES = {
   outdated: 'warning', ambiguous: 'critical', missing: 'critical', unavailable: 'critical',
 };
 
-/** @typedef {import('../lib/query.js').Result<{Volumes: Api.Volume[], Warnings?: string[]}>} VolumeList */
+/** @typedef {import('../lib/query.js').Result<Api.Get<'volumes'>>} VolumeList */
 
-/** A manager without /skep/volumes knows only its own volumes. */
+/**
+ * A manager without /skep/volumes knows only its own volumes.
+ * @returns {Promise<Api.Get<'volumes'>>}
+ */
 async function loadManagerVolumes() {
   const [{ Volumes }, { Name: Node, Swarm: { NodeID } }] = await Promise.all([get('volumes'), get('info')]);
   return {
@@ -35,13 +38,11 @@ export const volumeList = () =>
  * @returns {(name: string, nodeId: string | undefined) => number | undefined}
  */
 export function volumeSizes() {
-  /** @type {VolumeList} */
   const { data } = poll('skep/volumes', { size: true }, SIZES_MAX_AGE_MILLIS);
   const copies = new Map(data?.Volumes.map((volume) => [volume.Name, volume.Copies]));
   return (name, nodeId) => copies.get(name)?.find((copy) => copy.NodeID === nodeId)?.Size;
 }
 
-/** @returns {import('../lib/query.js').Result<Api.BackupStatus>} */
 export const backupStatus = () => (denialReason(ADMIN_ONLY) === '' ? poll('skep/backup') : {});
 
 /**
@@ -50,7 +51,6 @@ export const backupStatus = () => (denialReason(ADMIN_ONLY) === '' ? poll('skep/
  * @returns {import('../lib/query.js').Result<Api.Snapshot[]>}
  */
 export function snapshotsOf(name) {
-  /** @type {import('../lib/query.js').Result<{Snapshots: Api.Snapshot[]}>} */
   const { data, error } = poll('skep/backup/snapshots', {}, 60_000);
   return { error, data: data?.Snapshots.filter(({ Tag }) => Tag === `volume=${name}`).reverse() };
 }

@@ -60,7 +60,6 @@ function lastLogLines(ownerId, failed) {
 
 /** @param {string} id a service or task that has failed */
 function firstFailure(id) {
-  /** @type {{Name: string, TaskID: string, Time: string, Reason: string, Lines: string[]}[]} */
   const [first, last] = poll(`skep/failures/${encodeURIComponent(id)}`, {}, 30_000).data?.Failures ?? [];
   return last && card({ title: `First failure of ${first.Name}`, aside: link([`${first.Reason}, `, relativeTime(Date.parse(first.Time))], 'logs', first.TaskID) },
     first.Lines.length === 0

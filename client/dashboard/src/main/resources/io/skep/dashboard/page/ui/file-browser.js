@@ -10,8 +10,8 @@ import { actionButtons } from './action-dialog.js';
 import { card, code, joined, link, notice, quiet, whenLoaded } from './components.js';
 import { table } from './table.js';
 
-/** @typedef {{Name: string, Type: string, Size: number, ModifiedAt: string, Target?: string}} Entry */
-/** @typedef {{Type: string, Entries: Entry[], Total: number, Next?: string}} Listing */
+/** @typedef {Api.Item<Listing['Entries']>} Entry */
+/** @typedef {Api.Get<'volumes/NAME/files'>} Listing */
 /** @typedef {{volume: string, path: string, at: string}} Place `at` is the time of a backup, or empty for the live volume */
 
 const PAGE_SIZE = 200;
@@ -20,7 +20,7 @@ const PAGE_SIZE = 200;
 let view = { key: '', match: '', cursors: /** @type {string[]} */ ([]) };
 
 /** @param {string} volume */
-const endpoint = (volume) => `skep/volumes/${encodeURIComponent(volume)}`;
+const endpoint = (volume) => /** @type {const} */ (`skep/volumes/${encodeURIComponent(volume)}`);
 
 /** @param {Place} place */
 const routeOf = ({ volume, path, at }) => ['volume', volume, 'files', path, at];

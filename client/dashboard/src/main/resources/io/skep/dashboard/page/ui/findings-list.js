@@ -2,6 +2,7 @@
 
 import { h } from '../lib/dom.js';
 import { capitalize } from '../lib/format.js';
+import { severityTone } from '../state/findings.js';
 import { code, commandLine, link } from './components.js';
 import { icon } from './icons.js';
 
@@ -13,7 +14,7 @@ export const hintList = (hints = []) => hints.map((hint) =>
 function findingItem({ Severity, Kind, ObjectType, ID, Name, Message, Details = [], Hints = [] }) {
   const subject = Name && (ObjectType ? link(Name, ObjectType, ID || Name) : code(Name));
   return h('li', { class: Severity },
-    icon(Severity),
+    icon(severityTone(Severity)),
     h('div', {},
       h('p', {}, h('span', { class: 'visually-hidden' }, `${Severity}: `), subject && [h('b', {}, subject), ' '], Message),
       Details.map((line) => h('p', { class: 'quiet' }, line)),

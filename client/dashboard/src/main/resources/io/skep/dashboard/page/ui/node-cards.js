@@ -3,7 +3,7 @@
 import { h } from '../lib/dom.js';
 import { compareText, formatBytes, formatCores, formatPercent, plural } from '../lib/format.js';
 import { routeTo } from '../lib/route.js';
-import { findingsAbout } from '../state/findings.js';
+import { findingsAbout, severityTone } from '../state/findings.js';
 import {
   currentTasksOfNode, nodeAddress, nodeName, nodePlatform, nodeRole, nodeStatus, serviceName, taskName, taskStatus, urgency, worstStatus,
 } from '../state/model.js';
@@ -129,7 +129,7 @@ function nodeCard(node, density) {
     ], ' · ')),
     hostMeters(node),
     conditions.slice(0, CONDITIONS_MAX).map(({ Severity, Message }) =>
-      h('p', { class: `condition ${Severity}`, title: Message }, icon(Severity), h('span', {}, Message))),
+      h('p', { class: `condition ${Severity}`, title: Message }, icon(severityTone(Severity)), h('span', {}, Message))),
     conditions.length > CONDITIONS_MAX && h('p', { class: 'quiet' }, plural(conditions.length - CONDITIONS_MAX, 'more condition')),
     tasks.length > 0 && (density === 'detailed' && tasks.length <= TASK_ROWS_MAX ? taskRows(tasks) : serviceChips(tasks, ['node', node.ID])));
 }

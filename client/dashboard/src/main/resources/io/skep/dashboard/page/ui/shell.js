@@ -5,7 +5,7 @@ import { h } from '../lib/dom.js';
 import { errorMessage, formatNumber, plural } from '../lib/format.js';
 import { routeTo } from '../lib/route.js';
 import { cluster } from '../state/cluster.js';
-import { clusterStatus } from '../state/findings.js';
+import { clusterStatus, severityTone } from '../state/findings.js';
 import { isJob, servicesByStack } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
 import { badge } from './components.js';
@@ -33,7 +33,7 @@ const SECTIONS = [
 function health() {
   const status = clusterStatus().data;
   if (status?.Findings.length) {
-    return { label: plural(status.Findings.length + (status.More ?? 0), 'problem'), tone: status.Findings[0].Severity };
+    return { label: plural(status.Findings.length + (status.More ?? 0), 'problem'), tone: severityTone(status.Findings[0].Severity) };
   }
   if (cluster.error) {
     return { label: 'disconnected', tone: 'critical' };

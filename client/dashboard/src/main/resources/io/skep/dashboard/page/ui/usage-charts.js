@@ -9,8 +9,8 @@ import { card, empty, quiet, whenLoaded } from './components.js';
 
 /** @typedef {import('../lib/dom.js').Child} Child */
 /** @typedef {{kind: string, name?: string}} Subject without a name, all of that kind */
-/** @typedef {{Name: string, Stack?: string, Metrics: Record<string, (number | null)[]>}} Series */
-/** @typedef {{Start: string, StepSeconds: number, Series: Series[], Warnings: string[]}} History */
+/** @typedef {Api.Item<History['Series']>} Series */
+/** @typedef {Api.Get<'usage/history'>} History */
 /** @typedef {{cpu?: number, memory?: number, disk?: number}} Capacity the top of the charts */
 /**
  * @typedef {object} Chart

@@ -49,7 +49,6 @@ export default function jobPage({ id }) {
   if (!service) {
     return notFound('job', PARENT);
   }
-  /** @type {import('../lib/query.js').Result<Api.Job>} */
   const result = poll(`skep/jobs/${id}`, {}, 2000);
   const lastRun = result.data?.Runs[0];
   return [

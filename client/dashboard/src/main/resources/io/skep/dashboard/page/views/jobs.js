@@ -20,7 +20,6 @@ function history(job) {
 
 export default function jobs() {
   const { field, matches, active } = search('Search jobs');
-  /** @type {import('../lib/query.js').Result<{Jobs: Api.Job[]}>} */
   const result = poll('skep/jobs', {}, 2000);
   return [
     pageHeader({ title: 'Jobs', actions: field }),

@@ -64,7 +64,6 @@ function imageTable({ Images = [], Managers, Port }, { matches, active }) {
 }
 
 export default function registryPage() {
-  /** @type {import('../lib/query.js').Result<Api.Registry>} */
   const result = poll('skep/registry');
   const filter = search('Search images');
   const registry = result.data;

@@ -10,7 +10,7 @@ import { card, code, commandLine, empty, pageHeader, quiet, whenLoaded } from '.
 import { table } from '../ui/table.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
-/** @typedef {{ID: string, User: string, Type: string, Roles: string[], Scope: string[]}} Credential */
+/** @typedef {Api.Item<Api.Get<'users'>>} Credential */
 
 const NANOS_PER_DAY = 86_400e9;
 
@@ -77,7 +77,6 @@ const revoke = (user, credentials) => ({
   command: ({ target }) => `skep user rm ${shellQuote(target)}`,
   run: async ({ target }) => {
     await call('DELETE', `skep/users/${encodeURIComponent(target)}`);
-    /** @type {{Pending: {Node: string}[]}} */
     const { Pending } = await get('skep/pending/access');
     return `Revoked ${target}.${Pending.map(({ Node }) => ` Still pending on ${Node}.`).join('')}`;
   },

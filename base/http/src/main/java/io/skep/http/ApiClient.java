@@ -167,10 +167,9 @@ public class ApiClient implements AutoCloseable {
     }
 
     private ApiStatusException error(ApiRequest request, int status, byte[] body) {
+        ApiStatusException worded = decoder.error(request, status, body);
         return new ApiStatusException(
-                status,
-                ErrorResponse.parse(body).codeFor(status),
-                String.valueOf(decoder.error(request, status, body).getMessage()));
+                worded.status(), ErrorResponse.parse(body).codeFor(status), String.valueOf(worded.getMessage()));
     }
 
     /** Hands over the idle connection, or else a new one, for a final stream. The caller closes it. */

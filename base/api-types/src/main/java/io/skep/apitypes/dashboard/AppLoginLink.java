@@ -15,6 +15,12 @@ public record AppLoginLink(String url) {
      * @param path the page to return to
      */
     public record Request(String session, String host, String state, String path) {
+        /** Omits the secrets. */
+        @Override
+        public String toString() {
+            return "Request";
+        }
+
         public Request withSession(String token) {
             return new Request(token, host, state, path);
         }

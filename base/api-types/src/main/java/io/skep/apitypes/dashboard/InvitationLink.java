@@ -14,4 +14,10 @@ public record InvitationLink(
         String id,
         String url,
         @OmitEmpty String rootUrl,
-        @OmitEmpty String rootFingerprint) {}
+        @OmitEmpty String rootFingerprint) {
+    /** Omits the secrets. */
+    @Override
+    public String toString() {
+        return "InvitationLink";
+    }
+}

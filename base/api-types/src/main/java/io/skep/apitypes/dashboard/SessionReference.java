@@ -5,4 +5,10 @@ package io.skep.apitypes.dashboard;
  *
  * @param session the token from the browser's cookie
  */
-public record SessionReference(String session) {}
+public record SessionReference(String session) {
+    /** Omits the secrets. */
+    @Override
+    public String toString() {
+        return "SessionReference";
+    }
+}

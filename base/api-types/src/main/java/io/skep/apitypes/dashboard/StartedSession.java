@@ -6,4 +6,10 @@ package io.skep.apitypes.dashboard;
  * @param session its token
  * @param lifetimeSeconds the time until it expires
  */
-public record StartedSession(String session, long lifetimeSeconds) {}
+public record StartedSession(String session, long lifetimeSeconds) {
+    /** Omits the secrets. */
+    @Override
+    public String toString() {
+        return "StartedSession";
+    }
+}

@@ -26,4 +26,10 @@ public record RotateRequest(
         @Nullable JsonView templating,
         @Nullable Boolean updateServices,
         @Nullable Long timeout,
-        boolean dryRun) {}
+        boolean dryRun) {
+    /** Omits the secrets. */
+    @Override
+    public String toString() {
+        return "RotateRequest";
+    }
+}

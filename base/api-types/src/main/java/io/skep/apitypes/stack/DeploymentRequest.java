@@ -36,7 +36,13 @@ public record DeploymentRequest(
      * @param spec Docker's service spec
      * @param registryAuth credentials as in {@code X-Registry-Auth}; if empty, the service keeps its own
      */
-    public record Service(JsonView spec, String registryAuth) {}
+    public record Service(JsonView spec, String registryAuth) {
+        /** Omits the secrets. */
+        @Override
+        public String toString() {
+            return "Service";
+        }
+    }
 
     /**
      * The IDs of networks, secrets and configs.

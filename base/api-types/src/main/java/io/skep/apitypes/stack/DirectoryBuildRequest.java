@@ -29,7 +29,13 @@ public record DirectoryBuildRequest(
      * @param id its ID in the Dockerfile
      * @param data its content
      */
-    public record Secret(String id, ByteString data) {}
+    public record Secret(String id, ByteString data) {
+        /** Omits the secrets. */
+        @Override
+        public String toString() {
+            return "Secret";
+        }
+    }
 
     /**
      * The credentials for a registry.
@@ -38,5 +44,11 @@ public record DirectoryBuildRequest(
      * @param username empty for an identity token
      * @param secret the password or token
      */
-    public record Login(String host, String username, String secret) {}
+    public record Login(String host, String username, String secret) {
+        /** Omits the secrets. */
+        @Override
+        public String toString() {
+            return "Login";
+        }
+    }
 }

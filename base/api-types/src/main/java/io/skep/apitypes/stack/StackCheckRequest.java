@@ -27,5 +27,11 @@ public record StackCheckRequest(
      * @param spec Docker's service spec; a secret or config without an ID is found by name
      * @param registryAuth credentials as in {@code X-Registry-Auth}; if empty, the service keeps its own
      */
-    public record Service(String id, JsonView spec, String registryAuth) {}
+    public record Service(String id, JsonView spec, String registryAuth) {
+        /** Omits the secrets. */
+        @Override
+        public String toString() {
+            return "Service";
+        }
+    }
 }

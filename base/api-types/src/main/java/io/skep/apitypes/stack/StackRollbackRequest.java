@@ -12,4 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutSeconds the time for the services to become healthy; 300 if omitted, and at most 24 hours
  */
 public record StackRollbackRequest(
-        @Nullable Long to, boolean data, Map<String, String> registryAuths, long timeoutSeconds) {}
+        @Nullable Long to, boolean data, Map<String, String> registryAuths, long timeoutSeconds) {
+    /** Omits the secrets. */
+    @Override
+    public String toString() {
+        return "StackRollbackRequest";
+    }
+}

@@ -7,6 +7,12 @@ package io.skep.apitypes.user;
  * @param token the value of the header {@code Skep-Token}; it is returned only once
  */
 public record IssuedToken(String id, String token) {
+    /** Omits the secrets. */
+    @Override
+    public String toString() {
+        return "IssuedToken";
+    }
+
     /**
      * The app that a token is for.
      *

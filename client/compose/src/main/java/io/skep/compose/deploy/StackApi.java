@@ -72,7 +72,7 @@ public final class StackApi extends ApiClient {
 
     /** Earlier releases lack the endpoint, and deny unknown ones to operators. */
     static boolean isUnsupported(ApiStatusException e) {
-        return e.code() == ErrorCode.UNKNOWN_ROUTE || e.status() == 501 || e.status() == 403;
+        return e.status() == 501 || e.status() == 403;
     }
 
     StackDeployment cancel(String stack, boolean abandon) throws IOException {
@@ -108,8 +108,9 @@ public final class StackApi extends ApiClient {
         ErrorResponse error = ErrorResponse.parse(response);
         String message = error.message();
         if (error.codeFor(status) == ErrorCode.UNKNOWN_ROUTE) {
+            // Not 404, which callers take for a missing object.
             return new ApiStatusException(
-                    status,
+                    501,
                     "the daemon does not support skep stack: it is not Skep, or an older version; upgrade it, or use docker stack deploy");
         }
         return new ApiStatusException(

@@ -36,7 +36,13 @@ public record Inventory(
             String repository, Schedule schedule, @Nullable ApiSettings<SftpLogin> sftp) {}
 
     /** The content of the files that open an SFTP repository. */
-    public record SftpLogin(String privateKey, String knownHosts) {}
+    public record SftpLogin(String privateKey, String knownHosts) {
+        /** Omits the secrets. */
+        @Override
+        public String toString() {
+            return "SftpLogin";
+        }
+    }
 
     /** The schedule and retention of backups. Null leaves the cluster's setting as it is. */
     public record Schedule(

@@ -3,6 +3,7 @@ package io.skep.api.login;
 import com.google.protobuf.ByteString;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
+import io.skep.api.http.JsonIn;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
@@ -100,10 +101,11 @@ public final class SessionEndpoints {
             if (!limit.tryAcquire(client)) {
                 throw new ApiException(429, "too many login attempts from your address; try again in a minute");
             }
+            JsonIn body = call.raw().json();
             Attempt attempt = new Attempt(site());
             Reply reply;
             try {
-                reply = call.reply(endpoint.apply(attempt, call.body()));
+                reply = call.reply(endpoint.apply(attempt, call.read(body)));
             } catch (ApiException | CommandException e) {
                 reply = router.errorReply(route.method(), route.pattern(), e);
             }

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -72,7 +73,12 @@ public final class OneOffEndpoint {
             throw new ApiException(
                     400, "Privileged is not supported: a one-off task has the privileges of its service");
         }
-        List<Integer> size = body.consoleSize();
+        List<Integer> size = body.consoleSize().stream()
+                .map(each -> Objects.requireNonNullElse(each, 0))
+                .toList();
+        if (size.stream().anyMatch(each -> each < 0)) {
+            throw new ApiException(400, "invalid ConsoleSize " + size + ": expected a height and a width of 0 or more");
+        }
         return ChangeOneOffTask.Create.newBuilder()
                 .setReplicaId(body.taskId())
                 .addAllEntrypoint(body.entrypoint())
@@ -82,10 +88,7 @@ public final class OneOffEndpoint {
                 .setWorkingDir(body.workingDir())
                 .setTty(body.tty())
                 .setOpenStdin(body.attachStdin())
-                .addAllConsoleSize(
-                        size.size() == 2 && size.stream().allMatch(each -> each != null && each >= 0)
-                                ? size
-                                : List.of())
+                .addAllConsoleSize(size.size() == 2 ? size : List.of())
                 .build();
     }
 

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param plain whether it is a plain deployment, and not a safe update
  * @param direct whether it only records requests for single services, such as from the docker CLI, whose health was not
  *     judged
+ * @param edit whether it is a direct change that a rollback without a number looks past, such as scaling
  * @param first whether it is the stack's first
  * @param applied the services that it has changed
  * @param pending the rest of {@code Services}
@@ -68,6 +69,7 @@ public record StackDeployment(
         List<String> services,
         boolean plain,
         @OmitEmpty boolean direct,
+        @OmitEmpty boolean edit,
         boolean first,
         List<String> applied,
         List<String> pending,

@@ -26,7 +26,7 @@ public interface LegacyEngine {
     /** Returns the IDs of the configs that hold a stack's record. */
     List<String> recordIds(String stack) throws IOException;
 
-    /** Returns whether a stack has a record with something to undo. */
+    /** Returns whether a stack has a record with something to undo, and no later deployment. */
     boolean hasRecord(String stack) throws IOException;
 
     void deleteRecord(String stack) throws IOException;

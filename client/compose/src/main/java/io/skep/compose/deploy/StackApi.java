@@ -59,7 +59,7 @@ public final class StackApi extends ApiClient {
     }
 
     /** Returns what all managers support; level 0 if they are too old to report one. */
-    ClusterFeatures features() throws IOException {
+    public ClusterFeatures features() throws IOException {
         try {
             return call(ClusterRoutes.FEATURES.at());
         } catch (ApiStatusException e) {

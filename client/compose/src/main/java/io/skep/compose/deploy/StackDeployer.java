@@ -1,5 +1,6 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.stack.DeploymentRequest.ObjectIds;
 import io.skep.apitypes.stack.StackDeployment;
@@ -112,7 +113,9 @@ public final class StackDeployer {
         try {
             update = deployment.submit(submission, new ObjectIds(objects.createdIds(), legacy.recordIds(plan.name())));
         } catch (ApiStatusException e) {
-            if (!features.allDeployments() && !submission.safe() && legacy.deployRejected(plan, objects, waiting, e)) {
+            if ((!features.allDeployments() || e.code() == ErrorCode.TOO_LARGE)
+                    && !submission.safe()
+                    && legacy.deployRejected(plan, objects, waiting, e)) {
                 return;
             }
             throw deployment.cleanUpAfter(e);

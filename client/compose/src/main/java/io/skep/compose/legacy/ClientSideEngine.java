@@ -1,5 +1,7 @@
 package io.skep.compose.legacy;
 
+import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployFailedException;
@@ -14,9 +16,11 @@ import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackDeployer.Submission;
 import io.skep.compose.deploy.StackDeployer.Waiting;
 import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.deploy.StackRollback;
 import io.skep.http.ApiStatusException;
 import io.skep.http.ManagerFeatures;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -88,13 +92,12 @@ public final class ClientSideEngine implements LegacyEngine {
             throws IOException, InterruptedException {
         // The errors of 0.4 have no codes.
         String message = String.valueOf(rejection.getMessage());
-        if (rejection.status() != 413
+        if (rejection.code() != ErrorCode.TOO_LARGE
                 && !message.endsWith("split the stack")
                 && !message.contains("is not an operator of")) {
             return false;
         }
-        progress.accept("WARNING: this client makes the changes itself, and nothing records them until all managers run"
-                + " Skep 0.5 or later: " + message);
+        progress.accept("WARNING: this client makes the changes itself, because the leader cannot: " + message);
         new DirectDeployer(api, plan, objects, progress).deploy(waiting);
         return true;
     }
@@ -106,7 +109,15 @@ public final class ClientSideEngine implements LegacyEngine {
 
     @Override
     public boolean hasRecord(String stack) throws IOException {
-        return !RollbackRecord.read(api, stack).isEmpty();
+        return !RollbackRecord.read(api, stack).isEmpty() && !(api.features().allDeployments() && isSuperseded(stack));
+    }
+
+    /** The docker CLI leaves the record in place when it deploys the stack. */
+    private boolean isSuperseded(String stack) throws IOException {
+        Instant finished = RollbackRecord.finishedAt(api, stack);
+        return DeploymentRoutes.HISTORY.response().read(StackRollback.history(api, stack, true)).deployments().stream()
+                .anyMatch(entry ->
+                        entry.direct() && !entry.edit() && entry.startedAt().isAfter(finished));
     }
 
     @Override
@@ -127,7 +138,8 @@ public final class ClientSideEngine implements LegacyEngine {
         }
         RecordedRollback rollback = new RecordedRollback(api, stack, logins, progress);
         boolean changed = rollback.undo(record);
-        RollbackRecord.finish(api, stack);
+        // The changes of this rollback must not count as a later deployment.
+        RollbackRecord.finish(api, stack, changed && api.features().allDeployments());
         List<Failure> failures = rollback.await(waiting);
         if (!failures.isEmpty()) {
             throw new DeployFailedException("roll back", stack, failures, "the previous specs are restored");

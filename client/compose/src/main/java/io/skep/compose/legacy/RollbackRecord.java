@@ -13,6 +13,7 @@ import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
 import io.skep.http.JsonText;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
@@ -91,8 +92,13 @@ record RollbackRecord(List<ServiceEntry> services, List<PreviousVersion> data) {
 
     /** Notes that the stack works, so that the next deploy begins a new record. */
     static void finish(StackApi api, String stack) throws IOException {
+        finish(api, stack, false);
+    }
+
+    /** @param again whether to renew the time of a record that is finished already */
+    static void finish(StackApi api, String stack, boolean again) throws IOException {
         for (JsonView config : configs(api, stack)) {
-            if (isUnfinished(config)) {
+            if (again || isUnfinished(config)) {
                 Map<String, String> labels = new HashMap<>(config.texts("Spec", "Labels"));
                 labels.remove(SkepLabel.DEPLOY_UNFINISHED.key());
                 api.update(
@@ -101,6 +107,14 @@ record RollbackRecord(List<ServiceEntry> services, List<PreviousVersion> data) {
                         "");
             }
         }
+    }
+
+    /** Returns when the recorded deploy finished, or {@link Instant#MAX} if it has not. */
+    static Instant finishedAt(StackApi api, String stack) throws IOException {
+        List<JsonView> configs = configs(api, stack);
+        return configs.isEmpty() || isUnfinished(configs.getLast())
+                ? Instant.MAX
+                : Instant.parse(configs.getLast().text("UpdatedAt"));
     }
 
     private void replace(StackApi api, String stack, List<JsonView> earlier) throws IOException {

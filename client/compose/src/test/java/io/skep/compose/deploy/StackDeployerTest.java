@@ -19,6 +19,7 @@ import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -251,7 +252,7 @@ class StackDeployerTest {
     void aRejectionByCurrentManagersIsFinalWhateverItsText(int status, String message) throws Exception {
         plain("");
         daemon.respond("/skep/features", "{Level: 6, AllDeployments: true}");
-        daemon.respondInTurn(SUBMIT, response(status, "{message: '" + message + "'}"));
+        daemon.respondInTurn(SUBMIT, response(status, "{code: conflict, message: '" + message + "'}"));
 
         assertThatIOException().isThrownBy(() -> deploy(true)).withMessage(message);
 
@@ -268,6 +269,35 @@ class StackDeployerTest {
         assertThatIOException().isThrownBy(() -> deploy(true)).withMessage(message);
 
         assertThat(changesAfterSubmission()).isEqualTo(CLEANUP);
+    }
+
+    @Test
+    void theClientMakesTheChangesThatAreTooLargeForTheLeader() throws Exception {
+        plain("");
+        daemon.respond("/skep/features", "{Level: 6, AllDeployments: true}");
+        daemon.respondInTurn(SUBMIT, response(400, "{code: too_large, message: any}"));
+        daemon.respond("/services/create", "{ID: web}");
+
+        deploy(true);
+
+        assertThat(changesAfterSubmission()).containsExactly("DELETE /services/app_old", "POST /services/create");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2026, false, false", "2028, true, false", "2028, false, true"})
+    void onlyALaterDeploymentSupersedesTheRecordOfAnOlderClient(int year, boolean edit, boolean superseded)
+            throws Exception {
+        String record = Base64.getEncoder()
+                .encodeToString("{\"Services\": [{\"Name\": \"app_old\"}]}".getBytes(StandardCharsets.UTF_8));
+        daemon.respond("/skep/features", "{Level: 6, AllDeployments: true}");
+        daemon.respond(
+                "/configs",
+                "[{UpdatedAt: '2027-01-01T00:00:00Z', Spec: {Name: app_skep-rollback-1, Data: '" + record + "'}}]");
+        daemon.respond(
+                "/skep/stacks/app/history",
+                "{Deployments: [{Direct: true, Edit: " + edit + ", StartedAt: '" + year + "-01-01T00:00:00Z'}]}");
+
+        assertThat(rollback(false).followsHistory(false)).isEqualTo(superseded);
     }
 
     @Test

@@ -228,8 +228,15 @@ public final class ExpectedPorts {
         if (port.udp() || (withdrawn && added.stream().anyMatch(each -> each.isServedBy(task)))) {
             return true;
         }
-        boolean works =
-                added.size() < open.size() || (HealthChecks.isDeclared(task.getSpec()) && !isOnLoopback(port, task));
+        // A safe update may run unattended, and the port that is left may serve only metrics.
+        boolean keepsPort = open.stream()
+                .filter(before::contains)
+                .anyMatch(each -> update.getRequest().getPlain() || each.isServedBy(task));
+        // Some programs choose a second port at random.
+        boolean movedOneOfSeveral = open.size() >= before.size() && added.size() < open.size();
+        boolean works = keepsPort
+                || movedOneOfSeveral
+                || (HealthChecks.isDeclared(task.getSpec()) && !isOnLoopback(port, task));
         if (isWithinStart(task)) {
             return works && isOutOfTime();
         }

@@ -1,7 +1,6 @@
 package io.skep.control.model;
 
 import io.skep.store.ClusterState;
-import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -38,32 +37,31 @@ public final class TaskLimit {
         if (wanted <= previous) {
             return;
         }
-        Node smallest = null;
-        for (Node node : state.nodes().values()) {
-            if (node.getRole() == NodeRole.MANAGER
-                    && limit(node) > 0
-                    && (smallest == null || limit(node) < limit(smallest))) {
-                smallest = node;
-            }
-        }
-        if (smallest == null) {
+        long limit = of(state);
+        if (limit == Long.MAX_VALUE) {
             return;
         }
         long others = -previous;
         for (Service service : state.services().values()) {
             others += tasks(state, service.getSpec());
         }
-        if (others + wanted > limit(smallest)) {
+        if (others + wanted > limit) {
             throw new CommandException(
                     CommandException.Code.INVALID_ARGUMENT,
                     "service " + after.getAnnotations().getName() + " asks for too many tasks: the managers' memory"
-                            + " holds " + limit(smallest) + ", of which " + Math.max(0, limit(smallest) - others)
+                            + " holds " + limit + ", of which " + Math.max(0, limit - others)
                             + " are left for it; use fewer replicas, or raise SKEP_HEAP_MEGABYTES on the managers");
         }
     }
 
-    private static long limit(Node node) {
-        return node.getDescription().getTaskLimit();
+    /** Returns the limit of the smallest manager, or {@link Long#MAX_VALUE} if none reports one. */
+    public static long of(ClusterState state) {
+        return state.nodes().values().stream()
+                .filter(node -> node.getRole() == NodeRole.MANAGER)
+                .mapToLong(node -> node.getDescription().getTaskLimit())
+                .filter(limit -> limit > 0)
+                .min()
+                .orElse(Long.MAX_VALUE);
     }
 
     /** A job keeps its completed tasks. The cap keeps sums from overflowing. */

@@ -13,6 +13,7 @@ import io.skep.store.Transaction;
 import io.skep.wire.Annotations;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
+import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the commands that create, update or remove a stack's services to its history, as plain deployments that have
- * already finished. Managers of release 0.4 read them as such.
+ * already finished.
  *
  * <p>{@code docker stack deploy} sends one command for each service, so a caller's changes to different services form
  * one entry for as long as they follow each other closely.
@@ -40,9 +41,6 @@ public final class DirectChanges {
     private static final int PROMPT_SERVICES_MAX = 10;
 
     static final Duration WRITE_PERIOD = Duration.ofSeconds(1);
-
-    /** The entry of a larger stack has no specs to return to. */
-    private static final int SPECS_BYTES_MAX = 8 << 20;
 
     private static final String IMAGE_LABEL = "com.docker.stack.image";
 
@@ -67,18 +65,28 @@ public final class DirectChanges {
         ServiceSpec next = spec(transaction.state().services().get(id));
         // A new label moves a service from one stack to another.
         for (String stack : new TreeSet<>(List.of(stack(old), stack(next)))) {
-            if (!stack.isEmpty()
-                    && !old.equals(next)
-                    && NodeCapabilities.useLevel(transaction, FeatureLevel.OBSERVED_APPS)) {
+            if (!stack.isEmpty() && !old.equals(next) && useHistory(transaction)) {
                 StackUpdate.Builder change = StackUpdate.newBuilder()
                         .setStack(stack)
-                        .setDirect(kind(next))
+                        .setDirect(scalesOrRestarts(old, next) ? Direct.EDIT : kind(next))
                         .addServices((next.hasAnnotations() ? next : old)
                                 .getAnnotations()
                                 .getName());
                 record(transaction, now, before, command.hasCaller() ? change.setCaller(command.getCaller()) : change);
             }
         }
+    }
+
+    /** A leader of release 0.4 would count these entries as deployments, and drop real ones for them. */
+    private static boolean useHistory(Transaction transaction) {
+        return transaction.state().nodes().values().stream()
+                        .noneMatch(node -> node.getRole() == NodeRole.MANAGER && NodeCapabilities.isRelease04(node))
+                && NodeCapabilities.useLevel(transaction, FeatureLevel.OBSERVED_APPS);
+    }
+
+    private static boolean scalesOrRestarts(ServiceSpec old, ServiceSpec next) {
+        return (old.hasTask() && next.getTask().getForceUpdate() > old.getTask().getForceUpdate())
+                || old.toBuilder().setReplicated(next.getReplicated()).build().equals(next);
     }
 
     /** Every client that deploys Compose files sets the first label. Those that submit deployments set the second. */
@@ -114,9 +122,11 @@ public final class DirectChanges {
                 .getRequestBuilder()
                 .setPlain(true);
         StackUpdate entry = summarized(transaction.state(), change.setFirst(change.getPreviousCount() == 0));
+        // A deployment has old and new specs. The entry of a larger stack has none to return to.
+        int bytesMax = (UpdateRecords.mebibytesMax(before, true) << 20) / 2;
         transaction.put(
                 Kind.STACK_UPDATE,
-                entry.getSerializedSize() > SPECS_BYTES_MAX
+                entry.getSerializedSize() > bytesMax
                         ? entry.toBuilder().clearPrevious().build()
                         : entry);
     }

@@ -235,7 +235,10 @@ final class StackSpecs {
     private Service restored(
             ClusterState state, Instant now, StackUpdate update, Service previous, @Nullable Service current) {
         Service.Builder service = current == null
-                ? Service.newBuilder().setId(ids.nextId()).setStopped(previous.getStopped())
+                ? Service.newBuilder()
+                        .setId(ids.nextId())
+                        .setRepeats(previous.getRepeats())
+                        .setStopped(previous.getStopped())
                 : current.toBuilder();
         service.setSpec(previous.getSpec())
                 .setSpecVersion(Version.newBuilder().setIndex(state.version()))

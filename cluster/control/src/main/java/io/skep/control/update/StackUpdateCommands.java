@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.common.ControlCharacters;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
@@ -34,12 +35,6 @@ public final class StackUpdateCommands {
     private static final Duration TIMEOUT_DEFAULT = Duration.ofMinutes(5);
     private static final Duration TIMEOUT_MAX = Duration.ofHours(24);
     private static final int TEXT_LENGTH_MAX = 1000;
-
-    /** Each phase writes the whole record to the log. */
-    private static final int SAFE_RECORD_MEBIBYTES_MAX = 4;
-
-    /** Twice the API's largest request. With the services that it changes, it has to fit in one log entry. */
-    private static final int PLAIN_RECORD_MEBIBYTES_MAX = 16;
 
     private final IdSource ids;
     private final StackSpecs specs;
@@ -127,9 +122,16 @@ public final class StackUpdateCommands {
             update.getRequestBuilder().setTimeout(ProtoTimes.toProto(TIMEOUT_DEFAULT));
         }
         StackUpdate requested = update.build();
-        int mebibytesMax = plain ? PLAIN_RECORD_MEBIBYTES_MAX : SAFE_RECORD_MEBIBYTES_MAX;
+        int mebibytesMax = UpdateRecords.mebibytesMax(state, plain);
         if (requested.getSerializedSize() > mebibytesMax << 20) {
-            throw invalid("the old and new specs exceed " + mebibytesMax + " MiB; split the stack");
+            throw new CommandException(
+                    Code.INVALID_ARGUMENT,
+                    ErrorCode.TOO_LARGE,
+                    "invalid update: the old and new specs exceed " + mebibytesMax + " MiB"
+                            + (plain && mebibytesMax < UpdateRecords.PLAIN_MEBIBYTES_MAX
+                                    ? "; raise SKEP_HEAP_MEGABYTES on the managers, or"
+                                    : ";")
+                            + " split the stack");
         }
         ClusterState after = specs.preview(state, now, requested);
         StackHistory history = new StackHistory(state, update.getStack());

@@ -3,6 +3,7 @@ package io.skep.control.update;
 import io.skep.control.follow.FollowedStacks;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskLimit;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
@@ -24,7 +25,23 @@ import java.util.TreeMap;
 
 /** Writes the phases and the end of updates. {@link HistoryReaper} bounds what finished ones keep. */
 public final class UpdateRecords {
+    /** Each phase writes the whole record to the log. */
+    private static final int SAFE_MEBIBYTES_MAX = 4;
+
+    /** Twice the API's largest request. With the services that it changes, it has to fit in one log entry. */
+    static final int PLAIN_MEBIBYTES_MAX = 16;
+
+    /** About 14 MiB of heap: a manager holds many copies of a record while it replicates that. */
+    private static final int TASKS_PER_MEBIBYTE = 4_500;
+
     private UpdateRecords() {}
+
+    /** Returns the largest size of a record. */
+    static int mebibytesMax(ClusterState state, boolean plain) {
+        return plain
+                ? Math.clamp(TaskLimit.of(state) / TASKS_PER_MEBIBYTE, SAFE_MEBIBYTES_MAX, PLAIN_MEBIBYTES_MAX)
+                : SAFE_MEBIBYTES_MAX;
+    }
 
     /** Ends the updates in a state from a backup. They may have succeeded since, so their copies must not return. */
     public static void abandonAll(Transaction transaction, Instant now) {
@@ -129,6 +146,7 @@ public final class UpdateRecords {
                     Service.Builder kept = Service.newBuilder()
                             .setSpec(service.getSpec())
                             .setOrdered(service.getOrdered())
+                            .setRepeats(service.getRepeats())
                             .setStopped(service.getStopped());
                     return (service.hasSchedule() ? kept.setSchedule(ScheduleStatus.getDefaultInstance()) : kept)
                             .build();

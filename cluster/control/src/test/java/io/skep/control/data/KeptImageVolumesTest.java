@@ -10,6 +10,7 @@ import io.skep.control.volume.KeptImageVolumes;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
+import io.skep.wire.Config;
 import io.skep.wire.DataRecord;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -61,6 +62,20 @@ final class KeptImageVolumesTest {
         } else {
             shop.deploy(fromDocker());
         }
+        assertThat(volumes()).containsExactly(KEPT);
+    }
+
+    @Test
+    void anOlderClientKeepsItAlthoughTheFileHasSkepsLabels() {
+        shop.deployOnB(fromSkep());
+        Config.Builder record = Config.newBuilder().setId("record");
+        record.getSpecBuilder()
+                .getAnnotationsBuilder()
+                .setName("shop_skep-rollback-1")
+                .putLabels(CallerPermissions.STACK_LABEL, "shop")
+                .putLabels(SkepLabel.DEPLOY_UNFINISHED.key(), "true");
+        shop.cluster.change(transaction -> transaction.put(Kind.CONFIG, record.build()));
+        update(fromDocker().setAnnotations(fromSkep().getAnnotations()));
         assertThat(volumes()).containsExactly(KEPT);
     }
 

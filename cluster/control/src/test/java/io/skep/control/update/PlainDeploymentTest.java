@@ -11,6 +11,7 @@ import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskLimit;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.store.FeatureLevel;
@@ -315,6 +316,10 @@ final class PlainDeploymentTest {
             assertThat(image("s1099")).isEqualTo(image);
         }
         assertThat(update().getPreviousCount()).isEqualTo(1102);
+
+        cluster.node("a", node -> node.getDescriptionBuilder().setTaskLimit(TaskLimit.ofHeap(64 << 20)));
+        assertThat(cluster.rejection(byOtto("app:2", _ -> {})))
+                .endsWith("exceed 4 MiB; raise SKEP_HEAP_MEGABYTES on the managers, or split the stack");
     }
 
     @Test

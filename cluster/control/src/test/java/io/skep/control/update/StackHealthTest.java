@@ -188,7 +188,8 @@ final class StackHealthTest {
         assertGood(5, 7, spec("web", "app:1"));
 
         assertGood(40, 43, spec("web", "app:2"));
-        assertGood(40, 43, spec("web", "app:3"));
+        assertFails(300, 303, "does not listen on 17001/tcp", spec("web", "app:3"));
+        assertGood(40, 43, publish(spec("web", "app:3"), 80));
         assertThat(update().getNotesList())
                 .singleElement()
                 .asString()
@@ -199,6 +200,7 @@ final class StackHealthTest {
         Command.Builder hurried = start(spec("web", "app:3"));
         hurried.getChangeStackUpdateBuilder()
                 .getStartBuilder()
+                .setPlain(true)
                 .getTimeoutBuilder()
                 .setSeconds(20);
         run(hurried);

@@ -1,6 +1,5 @@
 package io.skep.manager.rpc;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
 import io.grpc.stub.CallStreamObserver;
@@ -28,13 +27,12 @@ import org.slf4j.LoggerFactory;
  * breaks. A failed connection is retried with the next message, after a backoff of up to {@value #PAUSE_MAX_MILLIS} ms.
  *
  * <p>Messages for a slow peer are queued up to {@value #QUEUE_BYTES_MAX} bytes, or one message of any size. Further
- * messages are dropped, which Raft tolerates. Messages above the gRPC size limit are split into parts.
+ * messages are dropped, which Raft tolerates. Large messages are {@linkplain RaftMessageSplitter split into parts}.
  */
 public final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements RaftTransport {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcRaftTransport.class);
     private static final int QUEUE_BYTES_MAX = 8 << 20;
     private static final int MESSAGE_BYTES_MAX = 64 << 20;
-    private static final int PART_BYTES = 1 << 20;
     private static final int PAUSE_MIN_MILLIS = 50;
     private static final int PAUSE_MAX_MILLIS = 1000;
 
@@ -234,6 +232,7 @@ public final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements Ra
         private final Peer peer;
         private final CallStreamObserver<RaftMessage> out;
         private final ArrayDeque<RaftMessage> queue = new ArrayDeque<>();
+        private final RaftMessageSplitter splitter = new RaftMessageSplitter();
         private long queuedBytes;
         private boolean ended;
         private volatile boolean worked;
@@ -250,31 +249,17 @@ public final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements Ra
             if (queuedBytes > 0 && queuedBytes + size > QUEUE_BYTES_MAX) {
                 return;
             }
-            if (size <= PART_BYTES) {
-                queue.add(message);
-            } else {
-                split(message);
+            for (RaftMessage part : splitter.split(message)) {
+                queue.add(part);
+                queuedBytes += part.getSerializedSize();
             }
-            queuedBytes += size;
             flush();
-        }
-
-        private void split(RaftMessage message) {
-            ByteString bytes = message.toByteString();
-            for (int from = 0; from < bytes.size(); from += PART_BYTES) {
-                int to = Math.min(bytes.size(), from + PART_BYTES);
-                queue.add(RaftMessage.newBuilder()
-                        .setPart(RaftPart.newBuilder()
-                                .setData(bytes.substring(from, to))
-                                .setLast(to == bytes.size()))
-                        .build());
-            }
         }
 
         synchronized void flush() {
             while (!ended && !queue.isEmpty() && out.isReady()) {
                 RaftMessage message = queue.remove();
-                queuedBytes -= message.hasPart() ? message.getPart().getData().size() : message.getSerializedSize();
+                queuedBytes -= message.getSerializedSize();
                 try {
                     out.onNext(message);
                 } catch (RuntimeException e) {
@@ -321,7 +306,8 @@ public final class GrpcRaftTransport extends RaftGrpc.RaftImplBase implements Ra
         }
 
         private @Nullable RaftMessage join(RaftPart part) {
-            ByteArrayOutputStream joined = parts == null ? new ByteArrayOutputStream(2 * PART_BYTES) : parts;
+            ByteArrayOutputStream joined =
+                    parts == null ? new ByteArrayOutputStream(2 * RaftMessageSplitter.PART_BYTES) : parts;
             parts = joined;
             try {
                 if (joined.size() + part.getData().size() > MESSAGE_BYTES_MAX) {

@@ -279,6 +279,7 @@ public final class StackUpdateEndpoints {
                 update.getServicesList(),
                 update.getRequest().getPlain(),
                 StackUpdates.isDirect(update),
+                StackUpdates.isEdit(update),
                 update.getFirst(),
                 update.getAppliedList(),
                 List.copyOf(pending),

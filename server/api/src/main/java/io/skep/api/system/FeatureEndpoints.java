@@ -4,7 +4,6 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.cluster.ClusterRoutes;
-import io.skep.common.label.SkepLabel;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
@@ -41,14 +40,6 @@ public final class FeatureEndpoints {
         // No manager can run below the level in use, whatever it last reported.
         int level = Math.max(lowest, FeatureLevel.inUse(state));
         return new ClusterFeatures(
-                level,
-                level >= FeatureLevel.OBSERVED_APPS && others.stream().noneMatch(FeatureEndpoints::limitsDeployments));
-    }
-
-    private static boolean limitsDeployments(Node manager) {
-        return manager.getDescription()
-                .getEngine()
-                .getLabelsOrDefault(SkepLabel.VERSION.key(), "")
-                .startsWith("0.4.");
+                level, level >= FeatureLevel.OBSERVED_APPS && others.stream().noneMatch(NodeCapabilities::isRelease04));
     }
 }

@@ -53,7 +53,7 @@ class MixedClientsTest {
         awaitRows(2);
         assertThat(history()).containsPattern("(?m)^3 .* app: .*\\(current\\)");
 
-        host.skep(deploy(3)).expect();
+        EarlierRelease.V0_3_0.skep(host, deploy(3)).expect();
         Shell.Result docker = host.docker(deploy(4));
         assertThat(docker.expect() + docker.err()).contains("keeps the image's volume /data");
         awaitRows(4);

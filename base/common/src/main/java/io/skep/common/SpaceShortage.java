@@ -5,8 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The error of a copy that does not fit on its disk. The leader reads it to make room, also from nodes of earlier
- * releases, so its text must not change.
+ * The error of a copy that does not fit on its disk. Releases before 0.5.0 exchange only its text, which therefore must
+ * not change.
  */
 public final class SpaceShortage {
     private static final Pattern TEXT = Pattern.compile("not enough free space: ([0-9,]{1,12}) MiB are needed and"
@@ -23,17 +23,21 @@ public final class SpaceShortage {
                 freeBytes >> 20);
     }
 
-    /** Returns at least how many bytes were missing, or 0 if an error is not about space. */
+    /** Reads the error of an older node or the kernel: at least how many bytes were missing, or 0 if none. */
     public static long missingBytes(String error) {
         Matcher sizes = TEXT.matcher(error);
         if (!sizes.find()) {
             return error.contains("No space left on device") ? 1 : 0;
         }
-        // The needed size was rounded up and the free one down, by up to 1 MiB each.
-        return Math.max(1, bytes(sizes.group(1)) + bytes(sizes.group(2)) - bytes(sizes.group(3)) - (2 << 20));
+        return missingBytes(number(sizes.group(1)), number(sizes.group(2)), number(sizes.group(3)));
     }
 
-    private static long bytes(String mebibytes) {
-        return Long.parseLong("0" + mebibytes.replace(",", "")) << 20;
+    static long missingBytes(long neededMib, long reserveMib, long freeMib) {
+        // The needed size was rounded up and the free one down, by up to 1 MiB each.
+        return Math.max(1, (neededMib + reserveMib - freeMib - 2) << 20);
+    }
+
+    private static long number(String digits) {
+        return Long.parseLong("0" + digits.replace(",", ""));
     }
 }

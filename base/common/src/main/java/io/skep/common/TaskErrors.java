@@ -1,6 +1,6 @@
 package io.skep.common;
 
-/** The phrases in a task's error by which managers recognize what a node observed. */
+/** The phrases in a task's error that managers and clients before 0.5.0 match, so they must not change. */
 public final class TaskErrors {
     /** Matches Docker Engine's message. */
     public static final String UNHEALTHY = "dockerexec: unhealthy container";

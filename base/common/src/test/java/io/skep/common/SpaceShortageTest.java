@@ -23,4 +23,14 @@ final class SpaceShortageTest {
                 .isEqualTo(1);
         assertThat(SpaceShortage.missingBytes("write a: Input/output error")).isZero();
     }
+
+    @Test
+    void theExceptionAndItsTextAgree() {
+        Exception shortage = new SpaceShortageException((30 << 20) + 1, 5 << 20, 20 << 20, "free up space");
+
+        assertThat(SpaceShortageException.missingBytes(new Exception("any wording", shortage)))
+                .isEqualTo(14 << 20)
+                .isEqualTo(SpaceShortage.missingBytes(String.valueOf(shortage.getMessage())));
+        assertThat(SpaceShortageException.missingBytes(new Exception())).isZero();
+    }
 }

@@ -11,8 +11,8 @@ import io.skep.wire.StatusChange;
 import io.skep.wire.Task;
 import io.skep.wire.TaskBatch;
 import io.skep.wire.TaskChange;
+import io.skep.wire.TaskReasonCode;
 import io.skep.wire.TaskStatus;
-import io.skep.wire.TaskWaitCode;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -193,10 +193,10 @@ final class TaskDecoder {
         if (rest.hasContainer()) {
             status.setContainer(rest.getContainer());
         }
-        if (!rest.getWaitCode().equals(TaskWaitCode.getDefaultInstance())) {
-            status.setWaitCode(rest.getWaitCode());
-        } else if (rest.hasWaitCode()) {
-            status.clearWaitCode();
+        if (!rest.getReasonCode().equals(TaskReasonCode.getDefaultInstance())) {
+            status.setReasonCode(rest.getReasonCode());
+        } else if (rest.hasReasonCode()) {
+            status.clearReasonCode();
         }
         if (rest.hasPortStatus()) {
             status.setPortStatus(rest.getPortStatus());

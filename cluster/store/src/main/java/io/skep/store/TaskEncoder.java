@@ -258,8 +258,8 @@ final class TaskEncoder {
             }
         }
         // An empty message removes it, because older releases fail on the number of an unknown cleared field.
-        if (!after.getWaitCode().equals(before.getWaitCode())) {
-            change.getRestBuilder().setWaitCode(after.getWaitCode());
+        if (!after.getReasonCode().equals(before.getReasonCode())) {
+            change.getRestBuilder().setReasonCode(after.getReasonCode());
         }
         addTimes(change, before, after);
         if (after.hasContainer()) {

@@ -421,7 +421,7 @@ final class ReplayTest {
         if (random.nextInt(4) == 0) {
             status.setErr("error " + random.nextInt(2));
             if (random.nextBoolean()) {
-                status.getWaitCodeBuilder().setReason("dependency").setErrHash(random.nextInt(2));
+                status.getReasonCodeBuilder().setReason("dependency").setErrHash(random.nextInt(2));
             }
         }
         if (random.nextBoolean()) {

@@ -231,7 +231,11 @@ final class HostNetworkReconciler {
                 "bridge " + network.link() + " of " + where,
                 () -> {
                     if (!network.provisioned()) {
-                        differences.add(where, "bridge " + network.link() + " was not created", "see the skepd log");
+                        differences.add(
+                                NetworkDiff.Kind.INTERFACE,
+                                where,
+                                "bridge " + network.link() + " was not created",
+                                "see the skepd log");
                     }
                 },
                 () -> {
@@ -271,7 +275,13 @@ final class HostNetworkReconciler {
     void compareFirewall(NftablesComparison comparison) throws IOException {
         firewall.compare(comparison);
         if (!warning().isEmpty()) {
-            comparison.differences().add("host firewall", warning(), "change the firewall as described");
+            comparison
+                    .differences()
+                    .add(
+                            NetworkDiff.Kind.HOST_FIREWALL,
+                            "host firewall",
+                            warning(),
+                            "change the firewall as described");
         }
     }
 

@@ -419,6 +419,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
                     return differences(allocated, attempts - 1);
                 }
                 return List.of(new NetworkDiff.Difference(
+                        NetworkDiff.Kind.INCOMPLETE,
                         "this host",
                         "a container stopped during the check: " + gone.getMessage(),
                         "run the check again"));

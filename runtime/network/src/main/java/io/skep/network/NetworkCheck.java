@@ -110,6 +110,7 @@ final class NetworkCheck {
         Path file = namespace.path();
         if (file == null || !NetworkNamespace.existsAt(file)) {
             differences.add(
+                    NetworkDiff.Kind.NAMESPACE,
                     differences.container(id),
                     "network namespace is missing (" + file + ")",
                     NetworkDiff.RESTART_CONTAINER);
@@ -149,6 +150,7 @@ final class NetworkCheck {
                 Set<InetAddress> resolved = client.addresses(each.getKey()).orElse(each.getValue());
                 if (!resolved.equals(each.getValue())) {
                     differences.add(
+                            NetworkDiff.Kind.DNS,
                             where,
                             "name " + each.getKey() + " resolves to " + text(resolved) + " instead of "
                                     + text(each.getValue()),
@@ -156,7 +158,11 @@ final class NetworkCheck {
                 }
             }
         } catch (SocketTimeoutException e) {
-            differences.add(where, "embedded DNS server 127.0.0.11 does not respond", NetworkDiff.RESTART_ENGINE);
+            differences.add(
+                    NetworkDiff.Kind.DNS,
+                    where,
+                    "embedded DNS server 127.0.0.11 does not respond",
+                    NetworkDiff.RESTART_ENGINE);
         }
     }
 
@@ -188,6 +194,7 @@ final class NetworkCheck {
         for (Netlink.Link link : differences.inventory(networks.host()).links()) {
             if (networks.bridges().isOwned(link) && !wanted.contains(link.name())) {
                 differences.add(
+                        NetworkDiff.Kind.INTERFACE,
                         "this host",
                         "interface " + link.name() + " is stale: no container or network uses it",
                         "delete it: ip link delete " + link.name());
@@ -205,6 +212,7 @@ final class NetworkCheck {
             for (Path each : all) {
                 if (!known.contains(each) && NetworkNamespace.existsAt(each)) {
                     differences.add(
+                            NetworkDiff.Kind.NAMESPACE,
                             "this host",
                             "stale network namespace of a stopped container (" + each + ")",
                             NetworkDiff.RESTART_ENGINE);

@@ -91,6 +91,7 @@ final class SandboxCheck {
                             .anyMatch(route -> route.destination().equals(all));
             if (!replaced && !inventory.routes(all, gateway)) {
                 differences.add(
+                        NetworkDiff.Kind.ROUTE,
                         container,
                         "default route via " + Subnet.text(gateway) + " is missing",
                         NetworkDiff.RESTART_CONTAINER);
@@ -104,12 +105,14 @@ final class SandboxCheck {
                 .filter(bridge -> !ReplyRoutes.exist(
                         inventory, Subnet.address(bridge.getSettings().getGateway())))
                 .ifPresent(_ -> differences.add(
+                        NetworkDiff.Kind.ROUTE,
                         container,
                         "routes for replies to the routing mesh are missing",
                         NetworkDiff.RESTART_CONTAINER));
         live.proxyRoute()
                 .filter(route -> !inventory.routes(route.destination(), route.gateway()))
                 .ifPresent(route -> differences.add(
+                        NetworkDiff.Kind.ROUTE,
                         container,
                         "route to the HTTPS proxy, " + route.destination() + ", is missing",
                         NetworkDiff.RESTART_CONTAINER));
@@ -137,7 +140,10 @@ final class SandboxCheck {
 
     private void report(String problem, SandboxEndpoint endpoint) {
         differences.add(
-                container, problem + " (network " + endpoint.getNetworkName() + ")", NetworkDiff.RESTART_CONTAINER);
+                NetworkDiff.Kind.INTERFACE,
+                container,
+                problem + " (network " + endpoint.getNetworkName() + ")",
+                NetworkDiff.RESTART_CONTAINER);
     }
 
     /** Restores the rules of the load balancer and of the embedded DNS server, if some were deleted. */

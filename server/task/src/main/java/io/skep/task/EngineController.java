@@ -3,8 +3,11 @@ package io.skep.task;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.TaskOperation;
+import io.skep.apitypes.finding.TaskEnd;
+import io.skep.apitypes.finding.TaskEndReason;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.EngineException;
+import io.skep.common.MissingBindSourceException;
 import io.skep.common.Times;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.engine.container.Container;
@@ -189,7 +192,7 @@ final class EngineController implements TaskController {
                 ended.completeExceptionally(
                         e.kind() == EngineException.Kind.UNAVAILABLE
                                 ? TaskFailure.temporary(e.text())
-                                : TaskFailure.fatal(e.text()));
+                                : TaskFailure.fatal(e.text(), endOf(e)));
             } catch (TaskFailure | IOException | InterruptedException | RuntimeException e) {
                 ended.completeExceptionally(e);
             }
@@ -419,9 +422,21 @@ final class EngineController implements TaskController {
         return TaskFailure.waiting(WaitingReason.HEALTH_CHECK, firstStartStatus);
     }
 
+    private static TaskEnd endOf(EngineException failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof MissingBindSourceException missing) {
+                return new TaskEnd(TaskEndReason.BIND_SOURCE_MISSING, missing.path());
+            }
+        }
+        return TaskEnd.OTHER;
+    }
+
     private TaskFailure exited(ContainerState state) {
         String reason = executor.sharedVolumes().exitReason(taskId, state.getError());
-        return TaskFailure.exited(state.getExitCode(), ExitReasons.withOomKill(state, reason));
+        return TaskFailure.exited(
+                state.getExitCode(),
+                ExitReasons.withOomKill(state, reason),
+                TaskEnd.ofExit(false, state.getOomKilled()));
     }
 
     /**
@@ -432,7 +447,9 @@ final class EngineController implements TaskController {
         stop(found, "", gracePeriod());
         ContainerState stopped = found.record().getState();
         return TaskFailure.exited(
-                stopped.getExitCode(), ExitReasons.withOomKill(stopped, ExitReasons.unhealthy(unhealthy)));
+                stopped.getExitCode(),
+                ExitReasons.withOomKill(stopped, ExitReasons.unhealthy(unhealthy)),
+                TaskEnd.ofExit(true, stopped.getOomKilled()));
     }
 
     private void announce(Container found) throws IOException, InterruptedException {

@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.EngineException;
+import io.skep.common.SpaceShortageException;
 import io.skep.control.model.DumpFailure;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.VolumeUsers;
@@ -188,6 +189,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             return VolumeReport.newBuilder()
                     .setState(VolumeReport.State.FAILED)
                     .setError(expected ? String.valueOf(e.getMessage()) : "internal error: " + e)
+                    .setMissingBytes(SpaceShortageException.missingBytes(e))
                     .setRetryable(e instanceof RelayConnection.LostException)
                     .build();
         }

@@ -431,6 +431,7 @@ final class EngineExecutorTest {
                         until(TaskState.SHUTDOWN).getLast(),
                         until(TaskState.SHUTDOWN).getLast()))
                 .allMatch(status -> status.getMessage().equals("stopped because the host shut down"))
+                .allMatch(status -> status.getReasonCode().getReason().equals("host_shutdown"))
                 .extracting(status -> status.getContainer().getExitCode())
                 .containsExactlyInAnyOrder(0, 137);
         assertThat(log("job")).containsExactly("up", "flushed");
@@ -525,9 +526,26 @@ final class EngineExecutorTest {
         Files.createFile(root.resolve("well"));
         until(TaskState.RUNNING);
         Files.createFile(root.resolve("ill"));
-        assertThat(until(TaskState.FAILED).getLast().getErr())
+        TaskStatus failed = until(TaskState.FAILED).getLast();
+        assertThat(failed.getReasonCode().getReason()).isEqualTo("unhealthy");
+        assertThat(failed.getErr())
                 .isEqualTo("task: non-zero exit (137): dockerexec: unhealthy container: health check exited with 1:"
                         + " no database");
+    }
+
+    @Test
+    void reportsAMissingBindSource() throws Exception {
+        ContainerSpec.Builder spec = ContainerSpec.newBuilder();
+        spec.addMountsBuilder().setSource("/no/such").setTarget("/data");
+        worker.assign(task("unbound", spec, "true"), TaskState.RUNNING);
+
+        TaskStatus rejected = until(TaskState.REJECTED).getLast();
+        assertThat(rejected.getErr())
+                .isEqualTo("invalid mount config for type \"bind\": bind source path does not exist: /no/such");
+        assertThat(rejected.getReasonCode().getReason()).isEqualTo("bind_source_missing");
+        assertThat(rejected.getReasonCode().getSubject()).isEqualTo("/no/such");
+        assertThat(rejected.getReasonCode().getErrHash())
+                .isEqualTo(rejected.getErr().hashCode());
     }
 
     @Test
@@ -536,7 +554,9 @@ final class EngineExecutorTest {
         hungry.getSpecBuilder().getResourcesBuilder().getLimitsBuilder().setMemoryBytes(16 << 20);
         worker.assign(hungry, TaskState.RUNNING);
 
-        assertThat(until(TaskState.FAILED).getLast().getErr())
+        TaskStatus failed = until(TaskState.FAILED).getLast();
+        assertThat(failed.getReasonCode().getReason()).isEqualTo("out_of_memory");
+        assertThat(failed.getErr())
                 .isEqualTo("task: non-zero exit (137): out of memory: the kernel killed a process of the container");
     }
 

@@ -29,8 +29,39 @@ public record RebalanceForecast(
      *
      * @param service the service's name
      * @param reason why they stay
+     * @param reasonCode the same for programs
      */
-    public record Skipped(String service, String reason) {}
+    public record Skipped(String service, String reason, SkipCode reasonCode) {}
+
+    /** Why the tasks of a service stay. */
+    public enum SkipCode {
+        /** A label excludes the service. */
+        OPTED_OUT,
+        /** It is being updated. */
+        UPDATING,
+        /** Its update is paused. */
+        UPDATE_PAUSED,
+        /** Its restart condition is {@code none}. */
+        NOT_RESTARTED,
+        /** It shares a network namespace with another service. */
+        SHARED_NAMESPACE,
+        /** It has a fixed address. */
+        FIXED_ADDRESS,
+        /** It mounts a pinned volume. */
+        PINNED_VOLUME,
+        /** Two tasks would write to one volume during the move. */
+        SINGLE_WRITER,
+        /** Data in a volume or a bind mount would stay behind. */
+        LOCAL_DATA,
+        /** Clients reach it at its node's address. */
+        NODE_ADDRESS,
+        /** It runs near another service. */
+        NEAR_SERVICE,
+        /** It uses a device of its node. */
+        DEVICE,
+        /** A value of a newer release. */
+        UNKNOWN
+    }
 
     /**
      * The number of tasks on a node.

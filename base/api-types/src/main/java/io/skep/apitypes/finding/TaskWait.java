@@ -19,7 +19,7 @@ public record TaskWait(WaitingReason reason, String subject, String text) {
     /** Reads a peer's reason, whose code is empty if that is a Docker Engine or a Skep before 0.5.0. */
     public static TaskWait of(String code, String subject, String text) {
         return code.isEmpty()
-                ? OlderPeerWaits.parse(text)
+                ? OlderPeerReasons.parseWait(text)
                 : new TaskWait(Objects.requireNonNull(JsonEnums.find(WaitingReason.class, code)), subject, text);
     }
 
@@ -29,7 +29,7 @@ public record TaskWait(WaitingReason reason, String subject, String text) {
 
     /** Returns whether the wait may well end soon. */
     public boolean isTemporary() {
-        return reason == WaitingReason.UNKNOWN ? OlderPeerWaits.isTemporary(text) : reason.isTemporary();
+        return reason == WaitingReason.UNKNOWN ? OlderPeerReasons.isTemporary(text) : reason.isTemporary();
     }
 
     /** Returns the text as a clause that follows a task's name. */

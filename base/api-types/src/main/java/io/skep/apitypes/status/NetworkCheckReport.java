@@ -1,5 +1,6 @@
 package io.skep.apitypes.status;
 
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.json.JsonName;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +32,40 @@ public record NetworkCheckReport(
      * @param where the object
      * @param what the difference
      * @param fix the fix
+     * @param code the kind of difference, for programs
      */
     public record Difference(
-            String where, String what, @JsonName("WayOut") String fix) {}
+            String where, String what, @JsonName("WayOut") String fix, DifferenceCode code) {}
+
+    /** What differs from the desired state. */
+    public enum DifferenceCode {
+        /** An interface is missing, stale or misconfigured. */
+        INTERFACE,
+        /** A network namespace is missing or stale. */
+        NAMESPACE,
+        /** A route or a routing rule is missing or stale. */
+        ROUTE,
+        /** A neighbor or FDB entry is missing or stale. */
+        NEIGHBOR,
+        /** The rules of nftables or iptables differ. */
+        RULESET,
+        /** The host's own firewall blocks the traffic of containers. */
+        HOST_FIREWALL,
+        /** A sysctl has another value. */
+        SYSCTL,
+        /** The IPsec states or policies differ. */
+        IPSEC,
+        /** The embedded DNS server gives no answer, or a wrong one. */
+        DNS,
+        /** The endpoints that nodes announce differ from those that the managers know. */
+        ANNOUNCEMENT,
+        /** The node has not received its configuration, or failed to apply it. */
+        CONFIGURATION,
+        /** A container stopped during the check. */
+        INCOMPLETE,
+        /** A value of a newer release. */
+        UNKNOWN
+    }
 
     /**
      * A blocked path.
@@ -41,6 +73,7 @@ public record NetworkCheckReport(
      * @param address the other node's address
      * @param message the problem
      * @param fix advice, followed by commands
+     * @param code the code of the finding that reports it in the cluster's status
      */
-    public record BlockedPath(String address, String message, List<String> fix) {}
+    public record BlockedPath(String address, String message, List<String> fix, FindingCode code) {}
 }

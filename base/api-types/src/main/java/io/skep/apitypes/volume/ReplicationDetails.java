@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param message the same in words
  * @param error why the last conversion failed
  * @param obstacle why the volume would not fail over
+ * @param obstacleCode the same for programs
  * @param primary the primary's node; empty if there is none
  * @param standby the standby's node; empty if there is none
  * @param standbyId that node's ID
@@ -27,6 +28,7 @@ public record ReplicationDetails(
         String message,
         @OmitEmpty String error,
         @OmitEmpty String obstacle,
+        @Nullable ObstacleCode obstacleCode,
         String primary,
         String standby,
         String standbyId,
@@ -34,6 +36,26 @@ public record ReplicationDetails(
         @Nullable Integer port,
         @Nullable Boolean encrypted,
         @Nullable Instant inSyncUntil) {
+    /** Why a volume would not fail over. */
+    public enum ObstacleCode {
+        /** It has no standby. */
+        NO_STANDBY,
+        /** Its tasks also mount data that is not replicated. */
+        UNREPLICATED_DATA,
+        /** The standby's node cannot take over its tasks. */
+        STANDBY_UNFIT,
+        /** It, or another volume of its tasks, has no standby that is in sync. */
+        NOT_IN_SYNC,
+        /** The standby's node is needed for the quorum. */
+        STANDBY_NEEDED_FOR_QUORUM,
+        /** The primary's node is needed for the quorum. */
+        PRIMARY_NEEDED_FOR_QUORUM,
+        /** A safe update is in progress. */
+        SAFE_UPDATE,
+        /** The text comes from another release, or is about to be replaced. */
+        UNKNOWN
+    }
+
     /** The state of a volume's replicas. */
     public enum State {
         /** The volume is not replicated. */

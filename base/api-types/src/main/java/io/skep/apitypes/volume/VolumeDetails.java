@@ -90,9 +90,26 @@ public record VolumeDetails(
      * An operation that keeps a volume's tasks stopped.
      *
      * @param reason the operation, in words
+     * @param reasonCode the same for programs
      * @param since when it began
      */
-    public record Hold(String reason, Instant since) {}
+    public record Hold(String reason, HoldCode reasonCode, Instant since) {}
+
+    /** The operation that holds a volume. */
+    public enum HoldCode {
+        /** A move to another node. */
+        MOVE,
+        /** A backup. */
+        BACKUP,
+        /** A restore from a backup. */
+        RESTORE,
+        /** A rename, from or to this name. */
+        RENAME,
+        /** A conversion to or from a replicated volume. */
+        CONVERSION,
+        /** A value of a newer release. */
+        UNKNOWN
+    }
 
     /**
      * A backup of a volume.

@@ -72,7 +72,8 @@ public final class CommitDeployer {
         } catch (DataLeftException e) {
             List<String> messages =
                     String.valueOf(e.getMessage()).lines().map(this::printable).toList();
-            out.println(JsonText.compact(Map.of("Result", "waiting", "Messages", messages)));
+            List<String> sources = e.sources().stream().map(this::printable).toList();
+            out.println(JsonText.compact(Map.of("Result", "waiting", "Messages", messages, "Sources", sources)));
         } catch (AbortedException e) {
             finishUpdate("aborted", String.valueOf(e.getMessage()), false);
         } catch (SafeUpdateFailedException e) {

@@ -122,13 +122,12 @@ final class CommitDeployment {
 
     /** Nobody reads this log before the stack changes. Another stack's data is only a guess, and stays that stack's. */
     private void requireNoDataLeft(StackPlan plan) throws DataLeftException {
-        List<String> messages = plan.leftData().stream()
+        List<StackPlan.LeftData> own = plan.leftData().stream()
                 .filter(left -> !left.ofOtherStack())
-                .map(StackPlan.LeftData::message)
                 .limit(MESSAGES_MAX)
                 .toList();
-        if (!messages.isEmpty() && !request.mayLeaveData()) {
-            throw new DataLeftException(String.join("\n", messages));
+        if (!own.isEmpty() && !request.mayLeaveData()) {
+            throw new DataLeftException(own);
         }
     }
 

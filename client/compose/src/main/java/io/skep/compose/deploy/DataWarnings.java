@@ -46,7 +46,7 @@ final class DataWarnings {
             }
             diagnostics.warning(
                     origins.getOrDefault(change.service(), stack.origin()).get("volumes"), change.message());
-            left.add(new StackPlan.LeftData(change.subject(), change.message(), ofOtherStack));
+            left.add(new StackPlan.LeftData(change.subject(), change.message(), change.source(), ofOtherStack));
         }
         return left;
     }

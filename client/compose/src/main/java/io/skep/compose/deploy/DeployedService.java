@@ -1,7 +1,7 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.finding.TaskEnd;
 import io.skep.common.JsonView;
-import io.skep.common.TaskErrors;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;
@@ -91,7 +91,9 @@ public record DeployedService(JsonView service, List<JsonView> tasks, Set<String
         boolean unhealthy = newestTasks().stream().anyMatch(task -> !state(task).matches("running|complete"))
                 && tasks.stream()
                         .anyMatch(task -> state(task).equals("starting")
-                                || task.text("Status", "Err").contains(TaskErrors.UNHEALTHY));
+                                || TaskEnd.of(task.text("Status", "EndReason"), "", task.text("Status", "Err"))
+                                        .reason()
+                                        .isUnhealthy());
         boolean repeats = !spec().at(SpecEdits.TASK).has("RestartPolicy")
                 && tasks.stream().anyMatch(task -> state(task).equals("complete"));
         return !isJob() && (unhealthy || repeats);

@@ -24,9 +24,10 @@ public record StackPlan(
      * A warning about a path that would no longer have its data.
      *
      * @param subject how every message about this path begins
+     * @param source the volume or host path with the data
      * @param ofOtherStack whether the data is that of a stack which may be this one under an earlier name
      */
-    public record LeftData(String subject, String message, boolean ofOtherStack) {}
+    public record LeftData(String subject, String message, String source, boolean ofOtherStack) {}
 
     record NetworkStep(StackModel.Network network, StackChange change) {}
 

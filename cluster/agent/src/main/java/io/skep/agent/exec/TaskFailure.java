@@ -1,5 +1,6 @@
 package io.skep.agent.exec;
 
+import io.skep.apitypes.finding.TaskEnd;
 import io.skep.apitypes.finding.WaitingReason;
 
 /** The failure of a task operation. The message is shown to users. */
@@ -14,20 +15,30 @@ public final class TaskFailure extends Exception {
 
     private final Kind kind;
     private final WaitingReason waitingReason;
+    private final transient TaskEnd end;
 
     private TaskFailure(String message, Kind kind) {
-        this(message, kind, WaitingReason.UNKNOWN);
+        this(message, kind, TaskEnd.OTHER);
     }
 
-    private TaskFailure(String message, Kind kind, WaitingReason waitingReason) {
+    private TaskFailure(String message, Kind kind, TaskEnd end) {
+        this(message, kind, WaitingReason.UNKNOWN, end);
+    }
+
+    private TaskFailure(String message, Kind kind, WaitingReason waitingReason, TaskEnd end) {
         super(message);
+        this.end = end;
         this.waitingReason = waitingReason;
         this.kind = kind;
     }
 
     /** Returns a permanent failure. */
     public static TaskFailure fatal(String message) {
-        return new TaskFailure(message, Kind.FATAL);
+        return fatal(message, TaskEnd.OTHER);
+    }
+
+    public static TaskFailure fatal(String message, TaskEnd end) {
+        return new TaskFailure(message, Kind.FATAL, end);
     }
 
     /** Returns a failure that is retried. */
@@ -37,7 +48,7 @@ public final class TaskFailure extends Exception {
 
     /** Like {@link #temporary}, but may need an operator's help, so it is shown in the task status. */
     public static TaskFailure waiting(WaitingReason reason, String message) {
-        return new TaskFailure(message, Kind.WAITING, reason);
+        return new TaskFailure(message, Kind.WAITING, reason, TaskEnd.OTHER);
     }
 
     /**
@@ -47,16 +58,21 @@ public final class TaskFailure extends Exception {
      * @param reason further detail, or empty
      */
     public static TaskFailure exited(int exitCode, String reason) {
+        return exited(exitCode, reason, TaskEnd.OTHER);
+    }
+
+    public static TaskFailure exited(int exitCode, String reason, TaskEnd end) {
         return new TaskFailure(
                 exitCode == 0 && !reason.isEmpty()
                         ? "task: " + reason
                         : "task: non-zero exit (" + exitCode + ")" + (reason.isEmpty() ? "" : ": " + reason),
-                Kind.FATAL);
+                Kind.FATAL,
+                end);
     }
 
     /** The task was stopped because its host shut down: it has neither failed nor completed. */
     public static TaskFailure hostShutdown() {
-        return new TaskFailure("stopped because the host shut down", Kind.HOST_SHUTDOWN);
+        return new TaskFailure("stopped because the host shut down", Kind.HOST_SHUTDOWN, TaskEnd.HOST_SHUTDOWN);
     }
 
     /** The node stopped the task for an external reason. As with {@link #hostShutdown}, the task has not failed. */
@@ -84,6 +100,11 @@ public final class TaskFailure extends Exception {
     /** Returns the code of a failure that {@link #isWaiting}. */
     public WaitingReason waitingReason() {
         return waitingReason;
+    }
+
+    /** Returns the code of a failure that ends the task. */
+    public TaskEnd end() {
+        return end;
     }
 
     public boolean isWaiting() {

@@ -5,12 +5,13 @@ import io.skep.agent.exec.RuntimeOutage;
 import io.skep.agent.exec.TaskController;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.TaskOperation;
+import io.skep.apitypes.finding.TaskEnd;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.wire.Task;
+import io.skep.wire.TaskReasonCode;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
-import io.skep.wire.TaskWaitCode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionException;
@@ -390,7 +391,9 @@ final class ManagedTask {
         } else if (!operation.cancelled) {
             if (reason instanceof TaskFailure task && task.isHostShutdown()) {
                 // Managers replace such a task without counting a restart attempt or a finished job.
-                transitionTo(TaskState.SHUTDOWN, String.valueOf(reason.getMessage()));
+                String message = String.valueOf(reason.getMessage());
+                transitionTo(TaskState.SHUTDOWN, message);
+                addEndCode(task.end(), message);
             } else if (reason instanceof TaskFailure task && task.isCompleted()) {
                 transitionTo(TaskState.COMPLETE, String.valueOf(reason.getMessage()));
             } else if (reason instanceof TaskFailure task && task.isWaiting()) {
@@ -411,6 +414,7 @@ final class ManagedTask {
                 fail("internal error; see the daemon log on the node");
             } else {
                 fail(reason.getMessage());
+                addEndCode(reason instanceof TaskFailure task ? task.end() : TaskEnd.OTHER, reason.getMessage());
             }
         }
         advance();
@@ -451,7 +455,7 @@ final class ManagedTask {
             LOG.warn("agent: task is blocked task.id={}: {}", id(), reason);
             status = status.toBuilder()
                     .setErr(reason)
-                    .setWaitCode(TaskWaitCode.newBuilder()
+                    .setReasonCode(TaskReasonCode.newBuilder()
                             .setReason(JsonEnums.name(code))
                             .setErrHash(reason.hashCode()))
                     .build();
@@ -476,6 +480,15 @@ final class ManagedTask {
                 isAtLeast(TaskState.STARTING) ? TaskState.FAILED : TaskState.REJECTED);
     }
 
+    private void addEndCode(TaskEnd end, String text) {
+        status = status.toBuilder()
+                .setReasonCode(TaskReasonCode.newBuilder()
+                        .setReason(JsonEnums.name(end.reason()))
+                        .setSubject(end.subject())
+                        .setErrHash(text.hashCode()))
+                .build();
+    }
+
     private void change(TaskStatus.Builder next, TaskState state) {
         if (!isBeyond(state, status.getState())) {
             throw new IllegalStateException(
@@ -483,7 +496,7 @@ final class ManagedTask {
         }
         Instant now = manager.clock().instant();
         next.setState(state)
-                .clearWaitCode()
+                .clearReasonCode()
                 .setTimestamp(
                         Timestamp.newBuilder().setSeconds(now.getEpochSecond()).setNanos(now.getNano()))
                 .clearAppliedBy()

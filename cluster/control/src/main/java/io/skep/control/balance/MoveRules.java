@@ -1,6 +1,8 @@
 package io.skep.control.balance;
 
+import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.balance.RebalancePlan.Skip;
 import io.skep.control.model.NearGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.Nodes;
@@ -31,60 +33,69 @@ final class MoveRules {
     }
 
     /** Returns why the tasks of a replicated service stay where they are, or null. */
-    static @Nullable String obstacle(ClusterState state, Service service, Task task) {
+    static @Nullable Skip obstacle(ClusterState state, Service service, Task task) {
         ServiceSpec spec = service.getSpec();
         UpdateState update = service.getUpdateStatus().getState();
         if (MoveLabels.hasRebalance(spec, false)) {
-            return "it has the label " + SkepLabel.REBALANCE.key() + "=false";
+            return new Skip(SkipCode.OPTED_OUT, "it has the label " + SkepLabel.REBALANCE.key() + "=false");
         } else if (isUpdating(service)) {
-            return "it is being updated";
+            return new Skip(SkipCode.UPDATING, "it is being updated");
         } else if (update == UpdateState.PAUSED || update == UpdateState.ROLLBACK_PAUSED) {
-            return "its update is paused";
+            return new Skip(SkipCode.UPDATE_PAUSED, "its update is paused");
         } else if (!TaskStates.isReplacedWhenEvicted(task)) {
-            return "its restart condition is none";
+            return new Skip(SkipCode.NOT_RESTARTED, "its restart condition is none");
         } else if (NetworkModes.sharesNamespace(state, task)) {
-            return "it shares a network namespace with another service";
+            return new Skip(SkipCode.SHARED_NAMESPACE, "it shares a network namespace with another service");
         } else if (NetworkModes.hasFixedAddress(task.getSpec())) {
-            return "it has a fixed address, so the replacement cannot start first";
+            return new Skip(SkipCode.FIXED_ADDRESS, "it has a fixed address, so the replacement cannot start first");
         }
         for (NamedMount mount : NamedMount.of(task)) {
             VolumeRecord volume = state.volumes().get(mount.name());
             if (volume != null && volume.getKind() == VolumeRecord.Kind.PINNED) {
-                return "its volume " + mount.name() + " is pinned";
+                return new Skip(SkipCode.PINNED_VOLUME, "its volume " + mount.name() + " is pinned");
             } else if (volume != null && mount.isWriter()) {
-                return "its shared volume " + mount.name() + " has one writer, so the replacement cannot start first";
+                return new Skip(
+                        SkipCode.SINGLE_WRITER,
+                        "its shared volume " + mount.name() + " has one writer, so the replacement cannot start first");
             }
         }
-        String tie = MoveLabels.hasRebalance(spec, true) ? null : tieToNode(state, service, task);
-        return tie == null ? null : tie + "; set the label " + SkepLabel.REBALANCE.key() + "=true to move it anyway";
+        Skip tie = MoveLabels.hasRebalance(spec, true) ? null : tieToNode(state, service, task);
+        return tie == null
+                ? null
+                : new Skip(
+                        tie.code(),
+                        tie.text() + "; set the label " + SkepLabel.REBALANCE.key() + "=true to move it anyway");
     }
 
-    private static @Nullable String tieToNode(ClusterState state, Service service, Task task) {
+    private static @Nullable Skip tieToNode(ClusterState state, Service service, Task task) {
         for (Mount mount : task.getSpec().getContainer().getMountsList()) {
             if (isAnonymousData(mount)) {
-                return "its anonymous volume at " + mount.getTarget() + " would stay behind";
+                return new Skip(
+                        SkipCode.LOCAL_DATA, "its anonymous volume at " + mount.getTarget() + " would stay behind");
             }
             TaskData data = TaskData.of(state, task, mount);
             if (data != null && data.staysOnNode()) {
-                return data.kind() == TaskData.Location.BIND
-                        ? "it can write to " + data.name() + " on its node"
-                        : "its volume " + data.name() + " would stay behind";
+                return new Skip(
+                        SkipCode.LOCAL_DATA,
+                        data.kind() == TaskData.Location.BIND
+                                ? "it can write to " + data.name() + " on its node"
+                                : "its volume " + data.name() + " would stay behind");
             }
             if (data != null
                     && data.kind() == TaskData.Location.REMOTE
                     && !mount.getReadonly()
                     && service.getSpec().getUpdate().getOrder() != UpdateConfig.UpdateOrder.START_FIRST) {
-                return "two of its tasks would write to volume " + data.name();
+                return new Skip(SkipCode.SINGLE_WRITER, "two of its tasks would write to volume " + data.name());
             }
         }
         if (!NodeLoad.hostPorts(task).isEmpty() || usesHostNetwork(task)) {
-            return "clients reach it at its node's address";
+            return new Skip(SkipCode.NODE_ADDRESS, "clients reach it at its node's address");
         }
         if (NearGroups.isMember(state, service)) {
-            return "it runs near another service (" + SkepLabel.NEAR.key() + ")";
+            return new Skip(SkipCode.NEAR_SERVICE, "it runs near another service (" + SkepLabel.NEAR.key() + ")");
         }
         return task.getSpec().getContainer().getHostOptions().getDevicesCount() > 0
-                ? "it uses a device of its node"
+                ? new Skip(SkipCode.DEVICE, "it uses a device of its node")
                 : null;
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.balance;
 
+import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
 import io.skep.wire.Task;
 import java.util.List;
 import java.util.Map;
@@ -14,10 +15,13 @@ import java.util.Map;
  */
 public record RebalancePlan(
         List<PlannedMove> moves,
-        Map<String, String> skipped,
+        Map<String, Skip> skipped,
         Map<String, Integer> totals,
         boolean truncated,
         boolean unsettled) {
     /** The move of one task to another node. */
     public record PlannedMove(Task task, String targetId) {}
+
+    /** Why a service's tasks stay. */
+    public record Skip(SkipCode code, String text) {}
 }

@@ -1,6 +1,7 @@
 package io.skep.control.balance;
 
 import io.skep.control.balance.RebalancePlan.PlannedMove;
+import io.skep.control.balance.RebalancePlan.Skip;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.PlacementModel;
@@ -117,7 +118,7 @@ public final class RebalancePlanner {
 
     private final List<Movable> services = new ArrayList<>();
     private final Map<String, Set<Movable>> servicesByNode = new TreeMap<>();
-    private final Map<String, String> skipped = new TreeMap<>();
+    private final Map<String, Skip> skipped = new TreeMap<>();
     /** The trial moves before the first one that builds on another. They can run in this order. */
     private final List<PlannedMove> firstTrials = new ArrayList<>();
 
@@ -173,7 +174,7 @@ public final class RebalancePlanner {
         List<Task> movable = new ArrayList<>();
         for (List<Task> slot : slots.values()) {
             Task task = slot.getFirst();
-            String obstacle = MoveRules.obstacle(state, service, task);
+            Skip obstacle = MoveRules.obstacle(state, service, task);
             if (obstacle != null) {
                 skipped.putIfAbsent(DisplayFormat.serviceName(service), obstacle);
                 unsettled |= MoveRules.isUpdating(service);

@@ -1,8 +1,11 @@
 package io.skep.control.bind;
 
+import io.skep.apitypes.finding.TaskEnd;
+import io.skep.apitypes.finding.TaskEndReason;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -28,8 +31,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and changes what the node objects record about the sources of bind mounts. */
 public final class BindSources {
-    /** The error of Docker Engine and of every Skep version, which is followed by the path. */
-    private static final String MISSING = "bind source path does not exist: ";
 
     private BindSources() {}
 
@@ -158,8 +159,8 @@ public final class BindSources {
 
     /** Returns the source whose absence a task's status reports, or null. */
     public static @Nullable String reportedMissing(TaskStatus status) {
-        int start = status.getErr().indexOf(MISSING);
-        return start < 0 ? null : normalized(status.getErr().substring(start + MISSING.length()));
+        TaskEnd end = TaskWaits.end(status);
+        return end.reason() == TaskEndReason.BIND_SOURCE_MISSING ? normalized(end.subject()) : null;
     }
 
     /**

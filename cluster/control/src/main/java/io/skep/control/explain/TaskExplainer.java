@@ -3,12 +3,12 @@ package io.skep.control.explain;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.finding.TaskEndReason;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.ByteSizes;
 import io.skep.common.HumanDuration;
 import io.skep.common.ShellWords;
-import io.skep.common.TaskErrors;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.NetworkGroups;
@@ -397,6 +397,10 @@ final class TaskExplainer {
         };
     }
 
+    private static TaskEndReason endReason(Task task) {
+        return TaskWaits.end(task.getStatus()).reason();
+    }
+
     private static String errorSuffix(Task task) {
         String error = error(task);
         return error.isEmpty() ? "" : ": " + error;
@@ -438,7 +442,7 @@ final class TaskExplainer {
         if (TaskStates.evictsTasks(home)) {
             return "was lost: " + (home == null ? "its node was removed" : node + " is down");
         }
-        if (task.getStatus().getMessage().contains("host shut down")) {
+        if (endReason(task) == TaskEndReason.HOST_SHUTDOWN) {
             return "was stopped " + age(task) + " ago, when " + node + " shut down";
         }
         if (next != null
@@ -460,10 +464,10 @@ final class TaskExplainer {
         String error = error(task).toLowerCase(Locale.ROOT);
         String service = ShellWords.quote(task.getServiceAnnotations().getName());
         // Check these first: such an error can end with arbitrary health check output.
-        if (error.contains(TaskErrors.OUT_OF_MEMORY)) {
+        if (endReason(task).isOutOfMemory()) {
             return List.of(memoryHint(task, service), logsHint(task));
         }
-        if (error.contains(TaskErrors.UNHEALTHY)) {
+        if (endReason(task).isUnhealthy()) {
             return List.of(
                     logsHint(task),
                     new Hint(
@@ -475,7 +479,7 @@ final class TaskExplainer {
                     "stop the process that uses the port on " + nodeOf(task) + ", or publish another port", ""));
         }
         if (task.getStatus().getState() == TaskState.REJECTED) {
-            if (error.contains("bind source path does not exist")) {
+            if (endReason(task) == TaskEndReason.BIND_SOURCE_MISSING) {
                 return List.of(new Hint(
                         "create the bind mount's source path on " + nodeOf(task) + ", or exclude that node",
                         "skep service update --constraint-add " + ShellWords.quote("node.id!=" + task.getNodeId()) + " "
@@ -552,13 +556,13 @@ final class TaskExplainer {
     }
 
     private static boolean isForOtherPlatform(Task task) {
-        return error(task).contains("exec format") && !error(task).contains(TaskErrors.UNHEALTHY);
+        return error(task).contains("exec format") && !endReason(task).isUnhealthy();
     }
 
     /** A shell reports this by its exit code, and the runtime by an error. */
     private static boolean cannotRunCommand(Task task) {
         int exitCode = task.getStatus().getContainer().getExitCode();
-        return !error(task).contains(TaskErrors.UNHEALTHY)
+        return !endReason(task).isUnhealthy()
                 && (exitCode == NOT_EXECUTABLE
                         || exitCode == NOT_FOUND
                         || EXEC_ERROR.matcher(error(task)).find());

@@ -277,7 +277,10 @@ public final class FollowTransitions {
             latest().setRetryCause(result.getError()).setRetryAt(Times.of(retryAt));
         } else {
             fail(result.getError());
-            latest().setRejected(!result.getSubmitted()).setAwaitsOwner(result.getAwaitsOwner());
+            latest().setRejected(!result.getSubmitted())
+                    .setAwaitsOwner(result.getAwaitsOwner())
+                    .clearLeftSources()
+                    .addAllLeftSources(result.getLeftSourcesList());
             if (!wasReported()) {
                 announce(result);
             }

@@ -36,13 +36,18 @@ public final class WaitingDeployments implements Loop {
             GitDeployment waiting = FollowedStacks.waiting(stack);
             // A deployment in progress may have looked at the volume before its rename.
             if (FollowedStacks.due(stack) != null
-                    || (waiting != null
-                            && renamedVolumes.stream()
-                                    .anyMatch(name -> waiting.getError().contains("volume " + name + " ")))) {
+                    || (waiting != null && renamedVolumes.stream().anyMatch(name -> leaves(waiting, name)))) {
                 FollowTransitions.checkDataAgain(transaction, stack);
             }
         }
         renamedVolumes.clear();
+    }
+
+    static boolean leaves(GitDeployment waiting, String volume) {
+        // A leader before 0.5.0 has stored only the text.
+        return waiting.getLeftSourcesCount() == 0
+                ? waiting.getError().contains("volume " + volume + " ")
+                : waiting.getLeftSourcesList().contains(volume);
     }
 
     @Override

@@ -1,15 +1,16 @@
 package io.skep.control.model;
 
+import io.skep.apitypes.finding.TaskEnd;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.wire.Task;
+import io.skep.wire.TaskReasonCode;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
-import io.skep.wire.TaskWaitCode;
 import java.time.Instant;
 
-/** Reads and writes the reason for waiting in a task's status. */
+/** Reads and writes the reason for waiting in a task's status, and reads the reason for its end. */
 public final class TaskWaits {
     private TaskWaits() {}
 
@@ -19,9 +20,23 @@ public final class TaskWaits {
         if (text.isEmpty() || status.getStateValue() >= TaskState.RUNNING_VALUE) {
             return TaskWait.NONE;
         }
-        TaskWaitCode code = status.getWaitCode();
-        // An older leader or node changes the text without the code.
-        return TaskWait.of(code.getErrHash() == text.hashCode() ? code.getReason() : "", code.getSubject(), text);
+        TaskReasonCode code = status.getReasonCode();
+        return TaskWait.of(reasonFor(code, text), code.getSubject(), text);
+    }
+
+    /** Returns {@link TaskEnd#OTHER} if the task has not ended. */
+    public static TaskEnd end(TaskStatus status) {
+        if (status.getStateValue() <= TaskState.RUNNING_VALUE) {
+            return TaskEnd.OTHER;
+        }
+        String text = status.getErr().isEmpty() ? status.getMessage() : status.getErr();
+        TaskReasonCode code = status.getReasonCode();
+        return TaskEnd.of(reasonFor(code, text), code.getSubject(), text);
+    }
+
+    /** An older leader or node changes the text without the code. */
+    private static String reasonFor(TaskReasonCode code, String text) {
+        return code.getErrHash() == text.hashCode() ? code.getReason() : "";
     }
 
     public static boolean waitsFor(Task task, WaitingReason reason) {
@@ -33,9 +48,9 @@ public final class TaskWaits {
         TaskStatus.Builder status = task.getStatus().toBuilder()
                 .setTimestamp(ProtoTimes.timestamp(now))
                 .setErr(wait.text())
-                .clearWaitCode();
+                .clearReasonCode();
         if (!wait.isEmpty()) {
-            status.getWaitCodeBuilder()
+            status.getReasonCodeBuilder()
                     .setReason(JsonEnums.name(wait.reason()))
                     .setSubject(wait.subject())
                     .setErrHash(wait.text().hashCode());

@@ -44,7 +44,7 @@ final class CopySpace {
                 .filter(work -> !work.getError().isEmpty())
                 .toList();
         if (failed.isEmpty()
-                || failed.stream().anyMatch(work -> SpaceShortage.missingBytes(work.getError()) == 0)
+                || failed.stream().anyMatch(work -> missingBytes(work) == 0)
                 || before.getNodesList().stream()
                         .anyMatch(work -> !work.getOptional() && UpdateRecords.isLost(state, work))) {
             return false;
@@ -75,6 +75,12 @@ final class CopySpace {
         return true;
     }
 
+    private static long missingBytes(StackUpdate.NodeWorkOrBuilder work) {
+        return work.getErrorHash() == work.getError().hashCode()
+                ? work.getMissingBytes()
+                : SpaceShortage.missingBytes(work.getError());
+    }
+
     private static boolean isWorking(ClusterState state, NodeWork work) {
         return work.getError().isEmpty()
                 && !UpdateRecords.isLost(state, work)
@@ -98,7 +104,7 @@ final class CopySpace {
 
     /** The size of failed data, and of a copy that an earlier release took, is unknown, so it may be enough. */
     private boolean canFit(NodeWork work) {
-        long missing = SpaceShortage.missingBytes(work.getError());
+        long missing = missingBytes(work);
         return candidates(work).stream()
                         .mapToLong(update -> bytes(update) < 0 ? missing : bytes(update))
                         .sum()

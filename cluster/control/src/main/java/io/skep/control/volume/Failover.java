@@ -1,5 +1,7 @@
 package io.skep.control.volume;
 
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.store.ClusterState;
@@ -24,32 +26,41 @@ import org.jspecify.annotations.Nullable;
  * change in one transaction.
  */
 final class Failover {
+    private record Obstacle(ObstacleCode code, String text) {}
+
     private Failover() {}
 
     /** Returns why the volumes would not fail over now, or null. */
-    static @Nullable String obstacle(ClusterState state, VolumeGroup group, MoveTargetCheck check) {
+    private static @Nullable Obstacle obstacle(ClusterState state, VolumeGroup group, MoveTargetCheck check) {
         for (VolumeRecord volume : group.volumes()) {
             if (!Replicas.isReplicated(volume) || Replicas.isConverting(volume)) {
-                return "its tasks also mount " + unreplicated(volume);
+                return new Obstacle(ObstacleCode.UNREPLICATED_DATA, "its tasks also mount " + unreplicated(volume));
             }
         }
         String standbyId = Replicas.pair(group.volumes().getFirst()).getStandbyId();
         Node standby = state.nodes().get(standbyId);
         String unfit = standby == null ? null : StandbyChoice.unfit(state, group, standby, check);
         if (unfit != null) {
-            return "standby " + VolumeRecords.nodeName(state, standbyId) + " cannot take over: " + unfit;
+            return new Obstacle(
+                    ObstacleCode.STANDBY_UNFIT,
+                    "standby " + VolumeRecords.nodeName(state, standbyId) + " cannot take over: " + unfit);
         }
         for (VolumeRecord volume : group.volumes()) {
             ReplicaPair pair = Replicas.pair(volume);
             if (standby == null
                     || !Replicas.isInSync(volume)
                     || !pair.getStandbyId().equals(standbyId)) {
-                return "volume " + volume.getName() + " has no standby that is in sync";
+                return new Obstacle(
+                        ObstacleCode.NOT_IN_SYNC, "volume " + volume.getName() + " has no standby that is in sync");
             } else if (pair.getManual()) {
-                return "standby " + DisplayFormat.name(standby) + " is needed for the quorum, so the volume survives"
-                        + " the loss of that node, but not of its primary; an automatic failover needs three managers, or a standby that is no manager";
+                return new Obstacle(
+                        ObstacleCode.STANDBY_NEEDED_FOR_QUORUM,
+                        "standby " + DisplayFormat.name(standby) + " is needed for the quorum, so the volume survives"
+                                + " the loss of that node, but not of its primary; an automatic failover needs three managers, or a standby that is no manager");
             } else if (VolumeRecords.isReserved(volume)) {
-                return "a safe update of " + StackUpdates.title(volume.getUpdatingStack()) + " is in progress";
+                return new Obstacle(
+                        ObstacleCode.SAFE_UPDATE,
+                        "a safe update of " + StackUpdates.title(volume.getUpdatingStack()) + " is in progress");
             }
         }
         return null;
@@ -68,7 +79,9 @@ final class Failover {
     /** Begins, completes or gives up the failover of a group, and records what stands in its way. */
     static void advance(Transaction transaction, Instant now, VolumeGroup group, MoveTargetCheck check) {
         ClusterState state = transaction.state();
-        String obstacle = obstacle(state, group, check);
+        Obstacle obstacle = obstacle(state, group, check);
+        String text = obstacle == null ? "" : obstacle.text();
+        String code = obstacle == null ? "" : JsonEnums.name(obstacle.code());
         String cause = cause(state, group);
         boolean promoting = obstacle == null && cause != null;
         if (promoting && group.volumes().stream().allMatch(Failover::isFenced)) {
@@ -80,7 +93,8 @@ final class Failover {
             if (pair.getStandbyId().isEmpty()) {
                 continue;
             }
-            VolumeRecord next = Replicas.with(volume, each -> each.setObstacle(obstacle == null ? "" : obstacle));
+            VolumeRecord next = Replicas.with(
+                    volume, each -> each.setObstacle(text).setObstacleCode(code).setObstacleHash(text.hashCode()));
             if (promoting != (pair.getState() == State.PROMOTING)) {
                 next = Replicas.enter(next, promoting ? State.PROMOTING : State.IN_SYNC, now);
             }

@@ -2,6 +2,8 @@ package io.skep.control.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.ReplicaPorts;
 import io.skep.common.ShellWords;
 import io.skep.control.model.ProtoTimes;
@@ -77,6 +79,19 @@ public final class ReplicaStatus {
         return "its node " + DisplayFormat.name(owner) + " is needed for the quorum, so the standby takes over only"
                 + " after you have recovered the cluster; an automatic failover needs three managers, or both replicas"
                 + " on workers";
+    }
+
+    /** Returns the code of {@link #failoverObstacle}, or null if there is no obstacle. */
+    public static @Nullable ObstacleCode failoverObstacleCode(ClusterState state, VolumeRecord volume) {
+        ReplicaPair pair = Replicas.pair(volume);
+        if (pair.getObstacle().isEmpty()) {
+            return failoverObstacle(state, volume).isEmpty() ? null : ObstacleCode.PRIMARY_NEEDED_FOR_QUORUM;
+        } else if (pair.getStandbyId().isEmpty()) {
+            return ObstacleCode.NO_STANDBY;
+        }
+        return pair.getObstacleHash() == pair.getObstacle().hashCode()
+                ? JsonEnums.find(ObstacleCode.class, pair.getObstacleCode())
+                : ObstacleCode.UNKNOWN;
     }
 
     /** Returns why no task may start on a replicated volume, or null. */

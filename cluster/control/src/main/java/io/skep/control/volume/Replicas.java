@@ -120,7 +120,9 @@ public final class Replicas {
                         .clearPrimaryError()
                         .clearStandbyError()
                         .clearStandbyUnfitSince()
-                        .clearObstacle());
+                        .clearObstacle()
+                        .clearObstacleCode()
+                        .clearObstacleHash());
     }
 
     /** Unlike {@link VolumeRecords#withOwner}, this keeps the replicas, and leaves no stale copy. */

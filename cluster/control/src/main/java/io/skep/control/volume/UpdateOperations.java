@@ -184,6 +184,10 @@ public final class UpdateOperations {
                     next.setRetryAt(
                             ProtoTimes.timestamp(now.plusSeconds(Math.min(work.getAttempt() + 1, RETRY_SECONDS_MAX))));
                 }
+                if (report.getMissingBytes() > 0) {
+                    next.setMissingBytes(report.getMissingBytes())
+                            .setErrorHash(report.getError().hashCode());
+                }
                 // The volume's next checkpoint deletes one that could not be discarded.
                 yield work.getOptional() || operation.hasDiscardCheckpoint()
                         ? null

@@ -2,9 +2,11 @@ package io.skep.control.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.balance.RebalancePlan.Skip;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
@@ -176,13 +178,13 @@ final class RebalancerTest {
                                         ControlFixtures.name("cache").putLabels(SkepLabel.REBALANCE.key(), "true")),
                                 "c",
                                 false)));
-        Map<String, String> skipped =
+        Map<String, Skip> skipped =
                 RebalancePlanner.plan(cluster.state(), Set.of()).skipped();
         rebalance();
 
         assertThat(skipped)
                 .containsOnlyKeys("pinned", "local", "anonymous", "bind", "port", "once", "opted-out")
-                .containsEntry("pinned", "its volume p is pinned");
+                .containsEntry("pinned", new Skip(SkipCode.PINNED_VOLUME, "its volume p is pinned"));
         assertThat(status().getMoved()).isEqualTo(1);
         assertThat(nodes("cache-id")).isEqualTo("b");
     }

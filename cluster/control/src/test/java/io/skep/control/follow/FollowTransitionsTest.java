@@ -309,6 +309,19 @@ class FollowTransitionsTest {
     }
 
     @Test
+    void aWaitingCommitKnowsTheVolumesThatItLeaves() {
+        poll("a");
+        leaveData();
+        GitDeployment waiting = Objects.requireNonNull(FollowedStacks.waiting(stack()));
+        assertThat(WaitingDeployments.leaves(waiting, "old")).isTrue();
+
+        GitDeployment.Builder reworded = waiting.toBuilder().setError("leaves volume other on node elm");
+        assertThat(WaitingDeployments.leaves(reworded.build(), "other")).isFalse();
+        assertThat(WaitingDeployments.leaves(reworded.clearLeftSources().build(), "other"))
+                .isTrue();
+    }
+
+    @Test
     void aRenameDuringTheDeploymentMakesItLookAgain() {
         poll("a");
         put(Kind.FOLLOWED_STACK, stack().toBuilder().setDataChanged(true).build());
@@ -323,6 +336,7 @@ class FollowTransitionsTest {
         report(FollowReport.newBuilder()
                 .setFinished(FollowReport.Finished.newBuilder()
                         .setError("/data leaves volume old")
+                        .addLeftSources("old")
                         .setAwaitsOwner(true)));
     }
 

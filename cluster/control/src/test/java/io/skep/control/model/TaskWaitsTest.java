@@ -2,6 +2,8 @@ package io.skep.control.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.TaskEnd;
+import io.skep.apitypes.finding.TaskEndReason;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.wire.Task;
@@ -23,14 +25,29 @@ class TaskWaitsTest {
         assertThat(TaskWaits.of(status.build())).isEqualTo(WAIT);
         assertThat(TaskWaits.with(task, TaskWait.NONE, Instant.EPOCH)
                         .getStatus()
-                        .hasWaitCode())
+                        .hasReasonCode())
                 .isFalse();
         assertThat(TaskWaits.of(status.setState(TaskState.REJECTED).build())).isEqualTo(TaskWait.NONE);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            task: dockerexec: unhealthy container: host shut down | UNHEALTHY | ''
+            task: out of memory: the kernel killed a process of the container | OUT_OF_MEMORY | ''
+            invalid mount config: bind source path does not exist: /srv | BIND_SOURCE_MISSING | /srv
+            stopped because the host shut down | HOST_SHUTDOWN | ''
+            """)
+    void theTextOfAnEndDecidesOnlyWithoutItsCode(String text, TaskEndReason reason, String subject) {
+        status.setState(TaskState.FAILED).setErr(text);
+        assertThat(TaskWaits.end(status.build())).isEqualTo(new TaskEnd(reason, subject));
+
+        status.getReasonCodeBuilder().clear().setReason("other").setErrHash(text.hashCode());
+        assertThat(TaskWaits.end(status.build())).isEqualTo(TaskEnd.OTHER);
+    }
+
     @Test
     void aNewerReleasesCodeIsUnknown() {
-        status.getWaitCodeBuilder().setReason("later");
+        status.getReasonCodeBuilder().setReason("later");
 
         assertThat(TaskWaits.of(status.build()).reason()).isEqualTo(WaitingReason.UNKNOWN);
     }

@@ -335,7 +335,9 @@ final class NetworkGroupsTest {
 
         RebalancePlan plan = RebalancePlanner.plan(cluster.state(), Set.of());
         assertThat(plan.moves()).isEmpty();
-        assertThat(plan.skipped().values()).contains("it shares a network namespace with another service");
+        assertThat(plan.skipped().values())
+                .extracting(RebalancePlan.Skip::text)
+                .contains("it shares a network namespace with another service");
     }
 
     @Test

@@ -64,6 +64,7 @@ final class StackHistoryTest {
         int rows = 86;
         long percent = 1;
         boolean blocksRestores;
+        boolean reportsMissingBytes;
 
         Disk(String node) {
             this.node = node;
@@ -78,6 +79,9 @@ final class StackHistoryTest {
                 if (percent > free - 5) {
                     report.setState(VolumeReport.State.FAILED)
                             .setError(SpaceShortage.message(percent * MIB, 5 * MIB, free * MIB));
+                    if (reportsMissingBytes) {
+                        report.setError("any wording").setMissingBytes((percent + 5 - free) * MIB);
+                    }
                 } else if (wanted.getLast()) {
                     checkpoints.put(wanted.getId(), rows);
                 } else {
@@ -149,6 +153,7 @@ final class StackHistoryTest {
     @ValueSource(ints = {FeatureLevel.APPLICATIONS, FeatureLevel.CURRENT})
     void theOldestCopyGivesWayAndTheDeploymentSaysSo(int level) {
         cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(level));
+        a.reportsMissingBytes = level == FeatureLevel.CURRENT;
         a.percent = 30;
         for (int version = 2; version <= 3; version++) {
             finish(safe(db("a", "app:" + version)), Phase.SUCCEEDED);

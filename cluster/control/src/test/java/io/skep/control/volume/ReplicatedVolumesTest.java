@@ -6,6 +6,7 @@ import static io.skep.wire.NodeStatus.State.DOWN;
 import static io.skep.wire.NodeStatus.State.READY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -27,6 +28,7 @@ import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeMove.Phase;
 import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport.State;
 import java.time.Duration;
 import java.util.List;
@@ -298,6 +300,7 @@ final class ReplicatedVolumesTest {
         assertThat(findings())
                 .containsExactly("WARNING data would not fail over by itself: its tasks also mount volume wal, which"
                         + " is not replicated; run \"skep volume replicate wal\"");
+        assertObstacle(ObstacleCode.UNREPLICATED_DATA);
         lose("a");
         assertThat(nodes.roles("data")).isEqualTo("a IN_SYNC b");
         assertThat(nodes.nodesOf("db")).isEmpty();
@@ -350,6 +353,7 @@ final class ReplicatedVolumesTest {
                 .singleElement()
                 .asString()
                 .startsWith("NOTICE data would not fail over by itself: its node host-a is needed for the quorum");
+        assertObstacle(ObstacleCode.PRIMARY_NEEDED_FOR_QUORUM);
         lose("b");
         assertThat(nodes.roles("data")).isEqualTo("a ALONE b");
         assertThat(nodes.nodesOf("db")).containsExactly("a");
@@ -363,6 +367,7 @@ final class ReplicatedVolumesTest {
                 .singleElement()
                 .asString()
                 .startsWith("NOTICE data would not fail over by itself: standby host-b is needed for the quorum");
+        assertObstacle(ObstacleCode.STANDBY_NEEDED_FOR_QUORUM);
         lose("a");
         assertThat(why()).contains("lose any writes from after the nodes lost contact");
         nodes.run(adopt("b"));
@@ -549,6 +554,12 @@ final class ReplicatedVolumesTest {
         return replicas.stream()
                 .map(replica -> replica.getNodeId() + " " + replica.getAction())
                 .toList();
+    }
+
+    private void assertObstacle(ObstacleCode code) {
+        VolumeRecord volume = Objects.requireNonNull(cluster().state().volumes().get("data"));
+        assertThat(ReplicaStatus.failoverObstacleCode(cluster().state(), volume))
+                .isEqualTo(code);
     }
 
     private List<String> findings() {

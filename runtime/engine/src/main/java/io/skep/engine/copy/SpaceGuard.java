@@ -1,6 +1,6 @@
 package io.skep.engine.copy;
 
-import io.skep.common.SpaceShortage;
+import io.skep.common.SpaceShortageException;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -37,7 +37,7 @@ final class SpaceGuard {
         long reserve = Math.min(RESERVE_BYTES_MAX, disk.getTotalSpace() / 20);
         long free = disk.getUsableSpace();
         if (bytes > free - reserve) {
-            throw new IOException(SpaceShortage.message(bytes, reserve, free) + "; " + advice);
+            throw new SpaceShortageException(bytes, reserve, free, advice);
         }
     }
 }

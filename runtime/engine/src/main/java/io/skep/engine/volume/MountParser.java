@@ -1,6 +1,7 @@
 package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
+import io.skep.common.MissingBindSourceException;
 import io.skep.common.label.SkepLabel;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.record.BindOptions;
@@ -364,7 +365,7 @@ final class MountParser {
         }
         if (!mount.getBindOptions().getCreateMountpoint() && !Files.exists(Path.of(mount.getSource()))) {
             SharedMountGuard.OF_HOST.requireMounted(mount.getSource());
-            throw EngineException.invalid(prefix + "bind source path does not exist: " + mount.getSource());
+            throw MissingBindSourceException.rejection(mount.getSource());
         }
         if (options.getNonRecursive()) {
             point.addOptions("bind");

@@ -1,6 +1,7 @@
 package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
+import io.skep.common.MissingBindSourceException;
 import io.skep.common.OciMount;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.ConfinedRoot;
@@ -284,9 +285,7 @@ public final class VolumeMounts implements MountProvider {
         Path source = Path.of(point.getSource());
         if (!Files.exists(source)) {
             if (!point.getMakesSource()) {
-                throw EngineException.invalid(
-                        "invalid mount config for type \"bind\": bind source path does not exist: "
-                                + point.getSource());
+                throw MissingBindSourceException.rejection(point.getSource());
             }
             try {
                 Files.createDirectories(source);

@@ -134,7 +134,10 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                 () -> {
                     if (NftablesCounts.rules(container, LinuxSockets.AF_INET, "skep_dns") < RULES) {
                         differences.add(
-                                where, "the embedded DNS server's rules are missing", NetworkDiff.RESTART_ENGINE);
+                                NetworkDiff.Kind.RULESET,
+                                where,
+                                "the embedded DNS server's rules are missing",
+                                NetworkDiff.RESTART_ENGINE);
                     }
                 },
                 () -> Nftables.run(container, rules));

@@ -192,7 +192,7 @@ public final class Ipsec {
                     comparison.compare(
                             where, host, family(wanted) + " " + TABLE, draft -> Nftables.run(draft, rules(wanted)));
                     for (String each : host.run(() -> missing(wanted))) {
-                        differences.add(where, each, NetworkDiff.RESTART_ENGINE);
+                        differences.add(NetworkDiff.Kind.IPSEC, where, each, NetworkDiff.RESTART_ENGINE);
                     }
                 },
                 () -> apply(wanted, false));

@@ -32,7 +32,23 @@ public final class NetworkDiff {
      * @param subject the affected object, such as a container or a network
      * @param fix the suggested fix
      */
-    public record Difference(String subject, String problem, String fix) {}
+    public record Difference(Kind kind, String subject, String problem, String fix) {}
+
+    /** What differs. */
+    public enum Kind {
+        INTERFACE,
+        NAMESPACE,
+        ROUTE,
+        NEIGHBOR,
+        RULESET,
+        HOST_FIREWALL,
+        SYSCTL,
+        IPSEC,
+        DNS,
+        ANNOUNCEMENT,
+        CONFIGURATION,
+        INCOMPLETE
+    }
 
     /**
      * An attempted repair.
@@ -155,7 +171,7 @@ public final class NetworkDiff {
         if (host.run(sysctl::isSet)) {
             sysctls.add(sysctl);
         } else {
-            add(where, "sysctl " + sysctl + " is not " + value, "sysctl -w " + sysctl + "=" + value);
+            add(Kind.SYSCTL, where, "sysctl " + sysctl + " is not " + value, "sysctl -w " + sysctl + "=" + value);
         }
     }
 
@@ -175,7 +191,7 @@ public final class NetworkDiff {
     /** Adds a difference in nftables or iptables. */
     public void addRulesetDifference(String where, String what) {
         rulesetDiffers = true;
-        add(where, what, RESTART_ENGINE);
+        add(Kind.RULESET, where, what, RESTART_ENGINE);
     }
 
     /** Returns the display name of a container. */
@@ -183,8 +199,8 @@ public final class NetworkDiff {
         return "container " + containers.getOrDefault(id, id);
     }
 
-    public void add(String where, String what, String fix) {
-        found.add(new Difference(where, what, fix));
+    public void add(Kind kind, String where, String what, String fix) {
+        found.add(new Difference(kind, where, what, fix));
     }
 
     /** Notes that something was skipped because it is being changed, so that another pass follows. */

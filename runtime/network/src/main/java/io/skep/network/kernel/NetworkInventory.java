@@ -49,16 +49,17 @@ public record NetworkInventory(
             NetworkDiff differences, String where, String name, List<Subnet> wanted, String fix) {
         Optional<Netlink.Link> link = link(name);
         if (link.isEmpty()) {
-            differences.add(where, "interface " + name + " is missing", fix);
+            differences.add(NetworkDiff.Kind.INTERFACE, where, "interface " + name + " is missing", fix);
             return false;
         }
         if (!link.get().up()) {
-            differences.add(where, "interface " + name + " is down", fix);
+            differences.add(NetworkDiff.Kind.INTERFACE, where, "interface " + name + " is down", fix);
         }
         List<Subnet> actual = addresses.getOrDefault(link.get().index(), List.of());
         for (Subnet address : wanted) {
             if (!actual.contains(address)) {
-                differences.add(where, "interface " + name + " is missing address " + address, fix);
+                differences.add(
+                        NetworkDiff.Kind.INTERFACE, where, "interface " + name + " is missing address " + address, fix);
             }
         }
         return true;
@@ -74,7 +75,11 @@ public record NetworkInventory(
             if (link.up()
                     && addresses.getOrDefault(link.index(), List.of()).contains(address)
                     && !Netlink.hasPrefixRoute(routes, link.index(), address)) {
-                differences.add(where, "route to " + address.network() + " via " + name + " is missing", fix);
+                differences.add(
+                        NetworkDiff.Kind.ROUTE,
+                        where,
+                        "route to " + address.network() + " via " + name + " is missing",
+                        fix);
             }
         }
         return true;
@@ -87,7 +92,11 @@ public record NetworkInventory(
         }
         int master = link(name).orElseThrow().master();
         if (master == 0 || master != index(bridge)) {
-            differences.add(where, "interface " + name + " is not attached to bridge " + bridge, fix);
+            differences.add(
+                    NetworkDiff.Kind.INTERFACE,
+                    where,
+                    "interface " + name + " is not attached to bridge " + bridge,
+                    fix);
         }
         return true;
     }
@@ -100,6 +109,7 @@ public record NetworkInventory(
         String hardware = link(veth.link()).map(Netlink.Link::macAddress).orElse("");
         if (!hardware.equals(veth.macAddress())) {
             differences.add(
+                    NetworkDiff.Kind.INTERFACE,
                     where,
                     "interface " + veth.link() + " has MAC address " + hardware + " instead of " + veth.macAddress(),
                     NetworkDiff.RESTART_CONTAINER);

@@ -237,6 +237,7 @@ public final class VxlanLinks {
             if (!peer.macAddress().equals(addresses.remove(peer.address()))
                     || !peer.vtep().equals(known.vteps().get(peer.macAddress()))) {
                 differences.add(
+                        NetworkDiff.Kind.NEIGHBOR,
                         where,
                         Subnet.text(peer.address()) + " is unreachable: no neighbor or FDB entry points to node "
                                 + Subnet.text(peer.vtep()),
@@ -244,9 +245,13 @@ public final class VxlanLinks {
             }
             ends.remove(peer.macAddress());
         }
-        addresses.forEach((address, hardware) ->
-                differences.add(where, "stale neighbor entry for " + Subnet.text(address), NetworkDiff.RESTART_ENGINE));
+        addresses.forEach((address, hardware) -> differences.add(
+                NetworkDiff.Kind.NEIGHBOR,
+                where,
+                "stale neighbor entry for " + Subnet.text(address),
+                NetworkDiff.RESTART_ENGINE));
         ends.forEach((hardware, end) -> differences.add(
+                NetworkDiff.Kind.NEIGHBOR,
                 where,
                 "stale FDB entry for " + hardware + " via node " + Subnet.text(end),
                 NetworkDiff.RESTART_ENGINE));

@@ -36,6 +36,7 @@ final class OverlayCheck {
             for (Path each : all) {
                 if (NetworkNamespace.existsAt(each) && !expected.contains(each)) {
                     differences.add(
+                            NetworkDiff.Kind.NAMESPACE,
                             "swarm networks",
                             "stale namespace of a network without local containers (" + each + ")",
                             NetworkDiff.RESTART_ENGINE);
@@ -49,6 +50,7 @@ final class OverlayCheck {
         OverlayLinks links = joined.links;
         if (links == null) {
             differences.add(
+                    NetworkDiff.Kind.CONFIGURATION,
                     "network " + joined.network.name(),
                     "this node has not received its network configuration from a manager yet",
                     "check with skep status that the node has joined and can reach a manager");
@@ -71,6 +73,7 @@ final class OverlayCheck {
                 "peers of " + where,
                 () -> remote.unprogrammed(joined)
                         .forEach(each -> differences.add(
+                                NetworkDiff.Kind.NEIGHBOR,
                                 where,
                                 Subnet.text(RemoteEndpoints.addresses(each).getFirst()) + " on node "
                                         + each.getTunnelEndpointIp()
@@ -94,6 +97,7 @@ final class OverlayCheck {
             EndpointRecord record = announced.get(each.address());
             if (each.running() && (record == null || record.getServiceDisabled())) {
                 differences.add(
+                        NetworkDiff.Kind.ANNOUNCEMENT,
                         where,
                         each.owner() + " (" + Subnet.text(each.address())
                                 + ") is running, but its node has not announced it: it is missing from DNS and load balancing",
@@ -104,6 +108,7 @@ final class OverlayCheck {
         joined.orphanedRecords()
                 .forEach(each -> OverlayDnsRecords.address(each.getEndpointIp()).ifPresent(announced::remove));
         announced.forEach((address, record) -> differences.add(
+                NetworkDiff.Kind.ANNOUNCEMENT,
                 where,
                 "DNS resolves " + record.getName() + " (" + Subnet.text(address)
                         + "), which is unknown to the managers",

@@ -206,7 +206,10 @@ final class OverlayLinks implements AutoCloseable {
         String where = "network " + network.name();
         if (!NetworkNamespace.existsAt(file)) {
             differences.add(
-                    where, "network namespace is missing on this node (" + file + ")", NetworkDiff.RESTART_ENGINE);
+                    NetworkDiff.Kind.NAMESPACE,
+                    where,
+                    "network namespace is missing on this node (" + file + ")",
+                    NetworkDiff.RESTART_ENGINE);
             return;
         }
         for (int i = 0; i < tunnels.length; i++) {
@@ -258,6 +261,7 @@ final class OverlayLinks implements AutoCloseable {
                     for (SegmentRoute way : segmentRoutes(own, endpoint.addresses())) {
                         if (!differences.inventory(container).routes(way.destination(), way.gateway())) {
                             differences.add(
+                                    NetworkDiff.Kind.ROUTE,
                                     who,
                                     "route to " + way.destination().network() + " is missing",
                                     NetworkDiff.RESTART_CONTAINER);
@@ -280,6 +284,7 @@ final class OverlayLinks implements AutoCloseable {
         for (Netlink.Link link : there.links()) {
             if (!links.contains(link.name())) {
                 differences.add(
+                        NetworkDiff.Kind.INTERFACE,
                         where,
                         "interface " + link.name() + " is stale: no container uses it",
                         NetworkDiff.RESTART_ENGINE);

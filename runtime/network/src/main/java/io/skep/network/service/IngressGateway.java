@@ -129,12 +129,17 @@ final class IngressGateway {
                     .filter(link -> link.up() && link.master() == bridge)
                     .isEmpty()) {
                 differences.add(
+                        NetworkDiff.Kind.INTERFACE,
                         WHERE,
                         "interface " + VETH.hostLink() + " is missing, down or not attached to bridge " + LINK,
                         NetworkDiff.RESTART_ENGINE);
             }
             if (!there.routes(meshAddress(), BALANCER)) {
-                differences.add(WHERE, "route to " + meshAddress() + " is missing", NetworkDiff.RESTART_ENGINE);
+                differences.add(
+                        NetworkDiff.Kind.ROUTE,
+                        WHERE,
+                        "route to " + meshAddress() + " is missing",
+                        NetworkDiff.RESTART_ENGINE);
             }
             differences.compareSysctl(host, WHERE, SOURCE_CHECK, RoutingMesh.LOOSE_SOURCE_CHECK);
         }

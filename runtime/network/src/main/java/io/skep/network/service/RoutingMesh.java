@@ -493,6 +493,7 @@ final class RoutingMesh {
             if (state == null) {
                 if (differences.inventory(host).link(LINK).isPresent()) {
                     differences.add(
+                            NetworkDiff.Kind.INTERFACE,
                             WHERE,
                             "interface " + LINK + " is stale: this node is not part of a swarm",
                             "delete it: ip link delete " + LINK);
@@ -514,7 +515,11 @@ final class RoutingMesh {
         NetworkDiff differences = comparison.differences();
         DesiredState wanted = state.applied;
         if (state.unknown) {
-            differences.add(WHERE, "the last routing mesh update failed", NetworkDiff.RESTART_ENGINE);
+            differences.add(
+                    NetworkDiff.Kind.CONFIGURATION,
+                    WHERE,
+                    "the last routing mesh update failed",
+                    NetworkDiff.RESTART_ENGINE);
         }
         comparison.compare(WHERE, host, "ip " + TABLE, draft -> state.rules.write(draft, wanted.rules()));
         if (differences
@@ -531,13 +536,22 @@ final class RoutingMesh {
                     ? "tasks cannot reach the published ports of tasks on this node"
                     : "no return route for connections through node " + Subnet.text(end(wanted, route));
             if (!marks.remove(route.mark())) {
-                differences.add(WHERE, problem + " (ip rule " + RULE_PRIORITY + ")", NetworkDiff.RESTART_ENGINE);
+                differences.add(
+                        NetworkDiff.Kind.ROUTE,
+                        WHERE,
+                        problem + " (ip rule " + RULE_PRIORITY + ")",
+                        NetworkDiff.RESTART_ENGINE);
             } else if (!route.gateway().equals(gateways.get(route.mark()))) {
-                differences.add(WHERE, problem + " (ip route table " + route.mark() + ")", NetworkDiff.RESTART_ENGINE);
+                differences.add(
+                        NetworkDiff.Kind.ROUTE,
+                        WHERE,
+                        problem + " (ip route table " + route.mark() + ")",
+                        NetworkDiff.RESTART_ENGINE);
             }
         }
         for (int mark : marks) {
             differences.add(
+                    NetworkDiff.Kind.ROUTE,
                     WHERE,
                     "stale routing rule (ip rule " + RULE_PRIORITY + ", mark 0x" + Integer.toHexString(mark) + ")",
                     NetworkDiff.RESTART_ENGINE);

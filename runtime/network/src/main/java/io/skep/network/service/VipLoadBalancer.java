@@ -310,7 +310,11 @@ final class VipLoadBalancer {
                     "virtual IPs in " + where,
                     () -> {
                         if (attached.updateFailed || (attached.hasTable && !isComplete(attached))) {
-                            differences.add(where, "load balancer rules are missing", NetworkDiff.RESTART_ENGINE);
+                            differences.add(
+                                    NetworkDiff.Kind.RULESET,
+                                    where,
+                                    "load balancer rules are missing",
+                                    NetworkDiff.RESTART_ENGINE);
                         }
                     },
                     () -> {

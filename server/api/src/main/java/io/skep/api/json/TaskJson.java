@@ -1,12 +1,14 @@
 package io.skep.api.json;
 
 import io.skep.api.http.JsonOut;
+import io.skep.apitypes.finding.TaskEndReason;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.common.ApiVersion;
 import io.skep.control.model.TaskWaits;
 import io.skep.wire.ContainerStatus;
 import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
 
 /** Writes tasks as JSON. */
@@ -51,6 +53,13 @@ public final class TaskJson {
         TaskWait wait = TaskWaits.of(status);
         if (!wait.isEmpty()) {
             out.text("WaitingReason", JsonEnums.name(wait.reason()));
+        }
+        TaskEndReason end = TaskWaits.end(status).reason();
+        // A task that was removed while it waited still has the code of that wait.
+        if (status.getStateValue() > TaskState.RUNNING_VALUE
+                && status.hasReasonCode()
+                && end != TaskEndReason.UNKNOWN) {
+            out.text("EndReason", JsonEnums.name(end));
         }
         if (status.hasContainer()) {
             ContainerStatus container = status.getContainer();

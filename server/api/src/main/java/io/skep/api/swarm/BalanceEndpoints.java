@@ -126,7 +126,10 @@ public final class BalanceEndpoints {
                 plan.truncated(),
                 plan.unsettled(),
                 plan.skipped().entrySet().stream()
-                        .map(skipped -> new RebalanceForecast.Skipped(skipped.getKey(), skipped.getValue()))
+                        .map(skipped -> new RebalanceForecast.Skipped(
+                                skipped.getKey(),
+                                skipped.getValue().text(),
+                                skipped.getValue().code()))
                         .toList(),
                 nodes.stream()
                         .map(node -> new RebalanceForecast.Node(

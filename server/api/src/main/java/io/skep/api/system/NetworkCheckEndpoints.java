@@ -5,7 +5,9 @@ import io.skep.api.backend.EngineProvider;
 import io.skep.api.backend.TaskNames;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.NetworkCheckReport;
+import io.skep.apitypes.status.NetworkCheckReport.DifferenceCode;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
@@ -64,7 +66,8 @@ public final class NetworkCheckEndpoints {
                 : retryUntilClean(() -> engineProvider.engine().networkDifferences(allocatedAddresses()), until);
         return new NetworkCheckReport(
                 differences.stream()
-                        .map(each -> new NetworkCheckReport.Difference(each.subject(), each.problem(), each.fix()))
+                        .map(each -> new NetworkCheckReport.Difference(
+                                each.subject(), each.problem(), each.fix(), code(each)))
                         .toList(),
                 scope.equals("host")
                         ? null
@@ -72,8 +75,26 @@ public final class NetworkCheckEndpoints {
                                 .map(each -> new NetworkCheckReport.BlockedPath(
                                         each.subject(),
                                         each.message(),
-                                        each.fix().lines().toList()))
+                                        each.fix().lines().toList(),
+                                        FindingCode.ofCondition(each.type().id())))
                                 .toList());
+    }
+
+    private static DifferenceCode code(Difference difference) {
+        return switch (difference.kind()) {
+            case INTERFACE -> DifferenceCode.INTERFACE;
+            case NAMESPACE -> DifferenceCode.NAMESPACE;
+            case ROUTE -> DifferenceCode.ROUTE;
+            case NEIGHBOR -> DifferenceCode.NEIGHBOR;
+            case RULESET -> DifferenceCode.RULESET;
+            case HOST_FIREWALL -> DifferenceCode.HOST_FIREWALL;
+            case SYSCTL -> DifferenceCode.SYSCTL;
+            case IPSEC -> DifferenceCode.IPSEC;
+            case DNS -> DifferenceCode.DNS;
+            case ANNOUNCEMENT -> DifferenceCode.ANNOUNCEMENT;
+            case CONFIGURATION -> DifferenceCode.CONFIGURATION;
+            case INCOMPLETE -> DifferenceCode.INCOMPLETE;
+        };
     }
 
     private interface Check<T> {

@@ -3,6 +3,7 @@ package io.skep.api.volume;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeDetails.CopyStatus;
+import io.skep.apitypes.volume.VolumeDetails.HoldCode;
 import io.skep.apitypes.volume.VolumeDetails.Mount;
 import io.skep.common.Times;
 import io.skep.common.files.ShippedFiles;
@@ -193,7 +194,21 @@ final class VolumeListing {
 
     private static VolumeDetails.Hold hold(VolumeRecord volume) {
         return new VolumeDetails.Hold(
-                volume.getHold().getReason(), Times.of(volume.getHold().getSince()));
+                volume.getHold().getReason(),
+                holdCode(volume),
+                Times.of(volume.getHold().getSince()));
+    }
+
+    private static HoldCode holdCode(VolumeRecord volume) {
+        String holder = volume.getHold().getHolder();
+        if (holder.equals(volume.getMove().getId())) {
+            return HoldCode.MOVE;
+        } else if (holder.equals(volume.getJob().getId())) {
+            return volume.getJob().getRestore() ? HoldCode.RESTORE : HoldCode.BACKUP;
+        } else if (holder.equals(volume.getRename().getId())) {
+            return HoldCode.RENAME;
+        }
+        return holder.equals(Replicas.pair(volume).getId()) ? HoldCode.CONVERSION : HoldCode.UNKNOWN;
     }
 
     private static VolumeDetails.LastBackup lastBackup(VolumeRecord volume) {

@@ -56,6 +56,7 @@ final class VolumeReplicationEndpoints {
                 ReplicaStatus.describe(state, volume),
                 replication.getError(),
                 ReplicaStatus.failoverObstacle(state, volume),
+                ReplicaStatus.failoverObstacleCode(state, volume),
                 VolumeRecords.ownerName(state, volume),
                 VolumeRecords.nodeName(state, pair.getStandbyId()),
                 pair.getStandbyId(),

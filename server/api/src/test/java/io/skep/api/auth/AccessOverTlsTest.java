@@ -467,7 +467,7 @@ class AccessOverTlsTest {
                 .contains("bank_key not found");
         assertThat(post("otto", path, request.formatted("bank_web", "bank_web", "'User': 'a'"))
                         .body())
-                .contains("bank_web not found")
+                .contains("bank_web not found", "\"Code\":\"not_found\"")
                 .doesNotContain("PASSWORD");
         assertThat(request("root", "GET /secrets", "").body()).doesNotContain("shop_new");
         assertThat(request("root", "GET /services", "").body()).doesNotContain("web:2");
@@ -491,7 +491,7 @@ class AccessOverTlsTest {
                         .body())
                 .contains("\"Applied\":[\"shop_web\"]", "\"Pending\":[]", "\"Warnings\":{\"shop_web\":[");
         assertThat(request("vera", "GET /skep/stacks/shop/progress", "").body())
-                .contains("\"Name\":\"shop_web\"", "/1 running");
+                .contains("\"Name\":\"shop_web\"", "/1 running", "\"ProblemCode\":\"not_ready\"");
         assertThat(request("vera", "GET /skep/stacks/bank/progress", "").body()).contains("\"Services\":[]");
         assertThat(request("root", "GET /skep/stacks/bank/progress", "").body()).contains("bank_web");
     }

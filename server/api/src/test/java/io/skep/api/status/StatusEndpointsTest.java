@@ -133,6 +133,20 @@ class StatusEndpointsTest {
         }
     }
 
+    @Test
+    void aDeploymentSaysWhyItsCopyIsGone() {
+        cluster.submit(transaction -> transaction.put(
+                Kind.STACK_UPDATE,
+                StackUpdate.newBuilder()
+                        .setId("update")
+                        .setStack("shop")
+                        .setPhase(StackUpdate.Phase.SUCCEEDED)
+                        .setCopyEnd("has expired")
+                        .build()));
+
+        assertThat(get("/skep/stack-updates/update")).contains("'CopyEnd':'has expired','CopyEndCode':'expired'");
+    }
+
     /** Returns the status while stack shop has an update, and its service has no task. */
     private String duringUpdate(Consumer<StackUpdate.Builder> edit) {
         Service.Builder web = Service.newBuilder().setId("web-id");

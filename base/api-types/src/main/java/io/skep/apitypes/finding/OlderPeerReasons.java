@@ -7,13 +7,31 @@ import java.util.regex.Pattern;
  * Recognizes the reasons that decisions depend on in the task errors of Docker Engines and Skep before 0.5.0, which
  * have no code. These are the texts of those releases, and do not follow later changes.
  */
-final class OlderPeerWaits {
+final class OlderPeerReasons {
     private static final Pattern DEPENDENCY =
             Pattern.compile("waiting for service (\\S+) to (start|become healthy|complete)");
 
-    private OlderPeerWaits() {}
+    private static final String MISSING_BIND_SOURCE = "bind source path does not exist: ";
 
-    static TaskWait parse(String text) {
+    private OlderPeerReasons() {}
+
+    static TaskEnd parseEnd(String text) {
+        // First, because these can end with any output of the health check.
+        TaskEnd exit = TaskEnd.ofExit(
+                text.contains("dockerexec: unhealthy container"),
+                text.contains("out of memory: the kernel killed a process of the container"));
+        if (exit.reason() != TaskEndReason.OTHER) {
+            return exit;
+        }
+        int missing = text.indexOf(MISSING_BIND_SOURCE);
+        if (missing >= 0) {
+            return new TaskEnd(
+                    TaskEndReason.BIND_SOURCE_MISSING, text.substring(missing + MISSING_BIND_SOURCE.length()));
+        }
+        return text.contains("host shut down") ? TaskEnd.HOST_SHUTDOWN : TaskEnd.OTHER;
+    }
+
+    static TaskWait parseWait(String text) {
         Matcher dependency = DEPENDENCY.matcher(text);
         if (!dependency.matches()) {
             return new TaskWait(reason(text), text);

@@ -43,7 +43,11 @@ final class ReferencePropertiesTest {
         try {
             reference = Reference.parse(text);
         } catch (IllegalArgumentException e) {
-            assertThat(e.getMessage()).startsWith("invalid re");
+            if (e.toString().endsWith("must not be more than 255 characters")) {
+                assertThat("docker.io/library/" + text).hasSizeGreaterThan(255);
+            } else {
+                assertThat(e.getMessage()).startsWith("invalid re");
+            }
             return;
         }
         assertThat(Reference.parse(reference.canonical()).canonical()).isEqualTo(reference.canonical());

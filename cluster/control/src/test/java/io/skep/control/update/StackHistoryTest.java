@@ -371,6 +371,48 @@ final class StackHistoryTest {
     }
 
     @Test
+    void aRollbackLooksPastScalingAndRestartingAServiceOfAnotherClient() {
+        ServiceSpec.Builder worker = fromDocker(stateless("worker", "app:1"));
+        edit(worker);
+        finish(plain(db("a", "app:2")), Phase.SUCCEEDED);
+        worker.getReplicatedBuilder().setReplicas(2);
+        edit(worker);
+        worker.getTaskBuilder().setForceUpdate(1);
+        edit(worker);
+        finish(rollBack(false), Phase.SUCCEEDED);
+        assertThat(images()).containsOnly("app:1");
+    }
+
+    @Test
+    void aFailureReturnsToTheDeploymentOfAnotherClient() {
+        run(plain(db("a", "app:2"), db("b", BROKEN)));
+        edit(fromDocker(db("a", "app:3")));
+        pass(10);
+        finish(plain(db("a", BROKEN)), Phase.ROLLED_BACK);
+        assertThat(images()).startsWith("app:3");
+    }
+
+    @Test
+    void directChangesAreNotRecordedBesideAManagerOf04() {
+        cluster.node(
+                "b",
+                node -> node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "0.4.0"));
+        edit(db("a", "app:2"));
+        assertThat(numbers()).containsExactly(1L);
+    }
+
+    @Test
+    void aRemovedWorkerReturnsAsOne() {
+        Service worker = StackUpdates.services(cluster.state(), "shop").getFirst();
+        cluster.create(worker.toBuilder().setRepeats(true));
+        remove("shop_a");
+        finish(rollBack(1, false), Phase.SUCCEEDED);
+        assertThat(StackUpdates.services(cluster.state(), "shop"))
+                .map(Service::getRepeats)
+                .containsExactly(true, false);
+    }
+
+    @Test
     void aLongSeriesOfChangesIsNotWrittenOnceForEach() {
         Set<Long> versions = new HashSet<>();
         for (int i = 0; i < 50; i++) {

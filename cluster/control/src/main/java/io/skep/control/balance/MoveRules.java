@@ -10,6 +10,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.scheduler.NodeLoad;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.wire.Mount;
@@ -69,7 +70,9 @@ final class MoveRules {
 
     private static @Nullable Skip tieToNode(ClusterState state, Service service, Task task) {
         for (Mount mount : task.getSpec().getContainer().getMountsList()) {
-            if (isAnonymousData(mount)) {
+            if (MountData.of(mount) instanceof MountData.Anonymous volume
+                    && !mount.getReadonly()
+                    && !volume.isEphemeral()) {
                 return new Skip(
                         SkipCode.LOCAL_DATA, "its anonymous volume at " + mount.getTarget() + " would stay behind");
             }
@@ -97,16 +100,6 @@ final class MoveRules {
         return task.getSpec().getContainer().getHostOptions().getDevicesCount() > 0
                 ? new Skip(SkipCode.DEVICE, "it uses a device of its node")
                 : null;
-    }
-
-    private static boolean isAnonymousData(Mount mount) {
-        return mount.getType() == Mount.Type.VOLUME
-                && mount.getSource().isEmpty()
-                && !mount.getReadonly()
-                && NamedMount.isLocal(mount)
-                && !mount.getVolumeOptions()
-                        .getLabelsOrDefault(SkepLabel.VOLUME.key(), "")
-                        .equals(NamedMount.EPHEMERAL);
     }
 
     private static boolean usesHostNetwork(Task task) {

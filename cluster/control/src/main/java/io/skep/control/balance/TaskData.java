@@ -1,5 +1,6 @@
 package io.skep.control.balance;
 
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.wire.Mount;
@@ -27,24 +28,26 @@ public record TaskData(String name, Location kind) {
 
     /** Returns the data of a mount, or null if the task cannot persist anything there. */
     static @Nullable TaskData of(ClusterState state, Task task, Mount mount) {
-        if (mount.getType() == Mount.Type.BIND) {
-            return mount.getReadonly() ? null : new TaskData(mount.getSource(), Location.BIND);
-        }
-        if (mount.getType() != Mount.Type.VOLUME || mount.getSource().isEmpty()) {
-            return null;
-        }
+        return switch (MountData.of(mount)) {
+            // Unlike backups and safe updates, this counts sockets and system files.
+            case MountData.HostBind host -> host.writable() ? new TaskData(host.source(), Location.BIND) : null;
+            case MountData.Named _ -> ofVolume(state, task, mount);
+            case MountData.External external ->
+                external.hasName()
+                        ? new TaskData(mount.getSource(), external.isNodeDirectory() ? Location.LOCAL : Location.REMOTE)
+                        : null;
+            case MountData.Anonymous _, MountData.InMemory _, MountData.Pipe _, MountData.Unsupported _ -> null;
+        };
+    }
+
+    private static @Nullable TaskData ofVolume(ClusterState state, Task task, Mount mount) {
         NamedMount named = NamedMount.of(task).stream()
                 .filter(each -> each.mount().equals(mount))
                 .findFirst()
                 .orElse(null);
         if (named == null) {
-            // With "o=bind", the device is a directory of the node.
-            boolean onNode = NamedMount.isLocal(mount)
-                    || mount.getVolumeOptions()
-                            .getDriverConfig()
-                            .getOptionsOrDefault("o", "")
-                            .contains("bind");
-            return new TaskData(mount.getSource(), onNode ? Location.LOCAL : Location.REMOTE);
+            // The name differs by node or task.
+            return new TaskData(mount.getSource(), Location.LOCAL);
         }
         VolumeRecord volume = state.volumes().get(named.name());
         if (volume != null) {

@@ -23,6 +23,7 @@ import io.skep.control.orchestrator.Slots;
 import io.skep.control.scheduler.NodeFilter;
 import io.skep.control.scheduler.NodeFilters;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
@@ -571,10 +572,12 @@ final class TaskExplainer {
     /** Returns a hint about local volumes that remain on the previous task's node. */
     private Hint[] localVolumeHints(Task task, Task before) {
         List<String> volumes = task.getSpec().getContainer().getMountsList().stream()
-                .filter(mount -> mount.getType() == Mount.Type.VOLUME
-                        && !mount.getSource().isEmpty())
-                .filter(mount -> List.of("", "local")
-                        .contains(mount.getVolumeOptions().getDriverConfig().getName()))
+                .filter(mount -> switch (MountData.of(mount)) {
+                    case MountData.Named _ -> true;
+                    // Unlike previews, this takes every device for local, also an NFS export.
+                    case MountData.External external -> external.hasName() && !external.usesPlugin();
+                    default -> false;
+                })
                 .map(Mount::getSource)
                 .toList();
         Node home = state.nodes().get(before.getNodeId());

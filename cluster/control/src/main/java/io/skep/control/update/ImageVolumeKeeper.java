@@ -6,6 +6,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AnonymousVolume;
@@ -43,7 +44,7 @@ final class ImageVolumeKeeper {
                 && spec.getTask().getContainer().getMountsList().stream()
                         .filter(mount ->
                                 MountLabels.normalized(mount.getTarget()).equals(MountLabels.normalized(target)))
-                        .allMatch(AnonymousVolumes::isKeepable);
+                        .allMatch(mount -> MountData.of(mount).isKeepable());
     }
 
     /**

@@ -5,6 +5,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -70,9 +71,11 @@ final class RestoreScope {
     private static Stream<Mount> writable(Service service) {
         return service.getSpec().getTask().getContainer().getMountsList().stream()
                 .filter(mount -> !mount.getReadonly()
-                        && (mount.getType() == Mount.Type.VOLUME
-                                || (mount.getType() == Mount.Type.BIND
-                                        && !BackupMounts.isSystemPath(mount.getSource()))));
+                        && switch (MountData.of(mount)) {
+                            case MountData.Named _, MountData.Anonymous _, MountData.External _ -> true;
+                            case MountData.HostBind host -> !host.isSystemFile();
+                            case MountData.InMemory _, MountData.Pipe _, MountData.Unsupported _ -> false;
+                        });
     }
 
     private static Stream<String> networks(ClusterState state, Service service) {

@@ -6,9 +6,8 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.AnonymousVolumes;
 import io.skep.control.volume.BackupLabels;
-import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -31,6 +30,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Accounts for every place that a stack's new version can write to: it is copied, disposable or an obstacle. */
 final class WritableData {
+    private static final String ON_HOST = "it is a path of the host; use a volume, mount it read-only";
+    private static final String PER_NODE = "each node or task has its own volume; use a pinned volume";
+    private static final String WITH_DRIVER = "a driver or a device stores it; use a pinned volume";
+
     private final ClusterState before;
     private final StackUpdate update;
     private final Map<String, Set<String>> users;
@@ -93,22 +96,17 @@ final class WritableData {
                                 BackupLabels.cleanPath(each.mount().getTarget())))
                 .forEach(each -> addNamed(service, each));
         for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
-            if (mount.getReadonly() || mount.getType() == Mount.Type.TMPFS || mount.getType() == Mount.Type.NPIPE) {
-                continue;
-            }
-            if (mount.getType() == Mount.Type.BIND) {
-                if (!BackupMounts.isSystemPath(mount.getSource())) {
-                    refuse(service, mount.getTarget(), "it is a path of the host; use a volume, mount it read-only");
-                }
-            } else if (named.stream().noneMatch(each -> each.mount().equals(mount))
-                    && !isImageVolumeOfNode(service, mount)) {
-                refuse(
-                        service,
-                        mount.getTarget(),
-                        (NamedMount.isLocal(mount)
-                                        ? "each node or task has its own volume"
-                                        : "a driver or a device stores it")
-                                + "; use a pinned volume");
+            boolean hasName = named.stream().anyMatch(each -> each.mount().equals(mount));
+            String problem = switch (MountData.of(mount)) {
+                case MountData.InMemory _, MountData.Pipe _ -> null;
+                case MountData.HostBind host -> host.isSystemFile() ? null : ON_HOST;
+                case MountData.Named _, MountData.Anonymous _ ->
+                    hasName || isImageVolumeOfNode(service, mount) ? null : PER_NODE;
+                case MountData.External _ -> WITH_DRIVER;
+                case MountData.Unsupported other -> other.hasDriver() ? WITH_DRIVER : PER_NODE;
+            };
+            if (problem != null && !mount.getReadonly()) {
+                refuse(service, mount.getTarget(), problem);
             }
         }
     }
@@ -192,7 +190,7 @@ final class WritableData {
     /** The file does not mention a volume of a global service's image. It outlives the update, without a copy. */
     private boolean isImageVolumeOfNode(Service service, Mount mount) {
         return service.getSpec().hasGlobal()
-                && AnonymousVolumes.isKeepable(mount)
+                && MountData.of(mount).isKeepable()
                 && MountLabels.keepsVolumes(service.getSpec().getAnnotations().getLabelsMap())
                 && mount.getVolumeOptions()
                         .getLabelsMap()

@@ -35,17 +35,6 @@ public final class AnonymousVolumes {
 
     private AnonymousVolumes() {}
 
-    /** Returns whether a mount is an anonymous volume in which a task can keep data of its own. */
-    public static boolean isKeepable(Mount mount) {
-        return mount.getType() == Mount.Type.VOLUME
-                && mount.getSource().isEmpty()
-                && !mount.getReadonly()
-                && !mount.getTarget().contains("{{")
-                && NamedMount.isLocal(mount)
-                && mount.getVolumeOptions().getDriverConfig().getOptionsCount() == 0
-                && !mount.getVolumeOptions().containsLabels(SkepLabel.FILES.key());
-    }
-
     /** Returns the name of a kept volume. Slot 0 gives the name that a global service uses on each node. */
     public static String name(String service, long slot, String target) {
         return service + (slot == 0 ? "" : "." + slot) + ".anonymous" + words(target);
@@ -78,7 +67,9 @@ public final class AnonymousVolumes {
                 .forEach(named.getSpecBuilder().getContainerBuilder()::addMounts);
         for (Mount.Builder mount : named.getSpecBuilder().getContainerBuilder().getMountsBuilderList()) {
             Mount given = mount.build();
-            if (isKeepable(given) && !NamedMount.label(given).equals(NamedMount.EPHEMERAL)) {
+            if (MountData.of(given) instanceof MountData.Anonymous volume
+                    && volume.isKeepable()
+                    && !volume.isEphemeral()) {
                 String name = name(task.getServiceAnnotations().getName(), task.getSlot(), given.getTarget());
                 if (perNode || VolumeRecords.claim(task, name) != null) {
                     mount.setSource(name).getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME_ANONYMOUS.key(), "kept");

@@ -9,7 +9,6 @@ import io.skep.wire.Mount;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskSpec;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * Reads the service label {@link SkepLabel#BACKUP_MOUNTS}, which lists the targets of the binds and anonymous volumes
@@ -20,13 +19,6 @@ import java.util.regex.Pattern;
  * of a bind has the path on the host; {@link BackupMountPinner} creates it.
  */
 public final class BackupMounts {
-
-    /** Sockets, and the host's files that hold no application data. */
-    private static final Pattern SYSTEM_PATH = Pattern.compile(".*\\.sock(et)?|/(dev|proc|sys|run|var/run)(/.*)?"
-            + "|/etc/(localtime|timezone|hosts|hostname|resolv\\.conf|machine-id)");
-
-    /** Disks that are mounted below the system directories. */
-    private static final Pattern DATA_PATH = Pattern.compile("(/var)?/run/(media|mnt)/.*");
 
     private BackupMounts() {}
 
@@ -74,23 +66,6 @@ public final class BackupMounts {
                 .toList();
     }
 
-    public static boolean isSystemPath(String path) {
-        String normalized = MountLabels.normalized(path);
-        return SYSTEM_PATH.matcher(normalized).matches()
-                && !DATA_PATH.matcher(normalized).matches();
-    }
-
-    /** Returns whether a mount is a bind that the label can back up. */
-    public static boolean isDataBind(Mount mount) {
-        String source = mount.getSource();
-        return mount.getType() == Mount.Type.BIND
-                && !mount.getReadonly()
-                && source.startsWith("/")
-                && !source.contains("{{")
-                && !MountLabels.normalized(source).equals("/")
-                && !isSystemPath(source);
-    }
-
     /** Returns the name of the record of a service's bind. */
     public static String bindName(String service, String source) {
         return service + ".bind" + AnonymousVolumes.words(source);
@@ -118,8 +93,8 @@ public final class BackupMounts {
         }
         for (Mount mount : spec.getTask().getContainer().getMountsList()) {
             if (lists(spec.getAnnotations(), mount.getTarget())
-                    && !isDataBind(mount)
-                    && !AnonymousVolumes.isKeepable(mount)) {
+                    && !MountData.of(mount).isDataBind()
+                    && !MountData.of(mount).isKeepable()) {
                 throw invalid(
                         mount.getTarget(),
                         "list only anonymous volumes, and writable binds of a fixed path with data; a named volume is"

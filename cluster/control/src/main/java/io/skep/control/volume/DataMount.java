@@ -10,7 +10,6 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * A mount in which a task of a stack keeps data: a writable local volume that outlives the task, or a writable bind of
@@ -22,9 +21,6 @@ import java.util.regex.Pattern;
  */
 public record DataMount(
         String stack, String service, String target, long slot, String source, String subpath, boolean perNode) {
-
-    /** The system directories in which applications do keep data. {@link BackupMounts} excludes the rest of them. */
-    private static final Pattern DATA_IN_SYSTEM_PATH = Pattern.compile("/(etc|run|var/run)/.+");
 
     /** Identifies a mount, whatever its source. */
     public record Key(String stack, String service, String target, long slot) {
@@ -86,12 +82,8 @@ public record DataMount(
             }
         }
         for (Mount mount : task.getSpec().getContainer().getMountsList()) {
-            if (BackupMounts.isDataBind(mount)) {
-                String path = MountLabels.normalized(mount.getSource());
-                if (!MountLabels.isSystemPath(path)
-                        || DATA_IN_SYSTEM_PATH.matcher(path).matches()) {
-                    found.add(of(task, mode, new NamedMount(path, false, mount)));
-                }
+            if (MountData.of(mount) instanceof MountData.HostBind host && host.isRemembered()) {
+                found.add(of(task, mode, new NamedMount(host.path(), false, mount)));
             }
         }
         return found;

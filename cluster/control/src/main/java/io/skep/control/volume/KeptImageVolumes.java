@@ -147,7 +147,7 @@ public final class KeptImageVolumes {
 
     private static Stream<String> mounted(TaskSpec task, Annotations service) {
         return task.getContainer().getMountsList().stream()
-                .filter(mount -> AnonymousVolumes.isKeepable(mount)
+                .filter(mount -> MountData.of(mount).isKeepable()
                         && mount.getVolumeOptions().getLabelsMap().equals(marker(stack(service))))
                 .map(mount -> MountLabels.normalized(mount.getTarget()));
     }
@@ -173,7 +173,7 @@ public final class KeptImageVolumes {
     private static void keepOnEachNode(ServiceSpec.Builder spec) {
         if (spec.hasGlobal()
                 && spec.getTask().getContainer().getMountsList().stream()
-                        .anyMatch(mount -> AnonymousVolumes.isKeepable(mount)
+                        .anyMatch(mount -> MountData.of(mount).isKeepable()
                                 && NamedMount.label(mount).isEmpty())) {
             addKeepLabel(spec);
         }

@@ -7,7 +7,6 @@ import io.skep.common.TemplateContext;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.TaskStates;
 import io.skep.wire.Annotations;
-import io.skep.wire.Driver;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -50,9 +49,12 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         }
         List<NamedMount> found = new ArrayList<>();
         for (Mount mount : spec.getContainer().getMountsList()) {
-            NamedMount named = slot != 0 && AnonymousVolumes.isKeepable(mount)
-                    ? anonymous(service, slot, mount)
-                    : of(mount, serviceId, service, slot);
+            NamedMount named = switch (MountData.of(mount)) {
+                case MountData.Named _ -> expanded(mount, serviceId, service, slot);
+                case MountData.Anonymous volume
+                when slot != 0 && volume.isKeepable() -> anonymous(service, slot, mount);
+                default -> null;
+            };
             if (named != null) {
                 found.add(named);
             }
@@ -60,7 +62,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         if (slot != 0 && service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())) {
             BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
             spec.getContainer().getMountsList().stream()
-                    .filter(mount -> BackupMounts.isDataBind(mount) && BackupMounts.lists(service, mount.getTarget()))
+                    .filter(mount -> MountData.of(mount).isDataBind() && BackupMounts.lists(service, mount.getTarget()))
                     .forEach(mount -> found.add(
                             new NamedMount(BackupMounts.bindName(service.getName(), mount.getSource()), false, mount)));
         }
@@ -85,10 +87,11 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     static @Nullable NamedMount of(Mount mount, String serviceId, Annotations service, long slot) {
+        return MountData.of(mount) instanceof MountData.Named ? expanded(mount, serviceId, service, slot) : null;
+    }
+
+    private static @Nullable NamedMount expanded(Mount mount, String serviceId, Annotations service, long slot) {
         String source = mount.getSource();
-        if (mount.getType() != Mount.Type.VOLUME || source.isEmpty() || !isLocal(mount)) {
-            return null;
-        }
         if (!source.contains("{{")) {
             return new NamedMount(source, false, mount);
         }
@@ -117,12 +120,6 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
                         varying,
                         slot == 0 ? varying : Long.toUnsignedString(slot))
                 .expand("mounts", source, Map.of());
-    }
-
-    /** Returns whether the data is in the node's own volume directory, and not with a plugin or on another device. */
-    public static boolean isLocal(Mount mount) {
-        Driver driver = mount.getVolumeOptions().getDriverConfig();
-        return (driver.getName().isEmpty() || driver.getName().equals("local")) && !driver.containsOptions("device");
     }
 
     /** Returns whether a mount's label asks for a volume record, whatever the policy. */

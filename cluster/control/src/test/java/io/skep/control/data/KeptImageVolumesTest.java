@@ -7,6 +7,7 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.KeptImageVolumes;
+import io.skep.control.volume.MountData;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
@@ -130,7 +131,7 @@ final class KeptImageVolumesTest {
             }
         }
         assertThat(shop.service(DB).getSpec().getTask().getContainer().getMountsList())
-                .noneMatch(AnonymousVolumes::isKeepable);
+                .noneMatch(mount -> MountData.of(mount).isKeepable());
     }
 
     private void update(ServiceSpec.Builder spec) {

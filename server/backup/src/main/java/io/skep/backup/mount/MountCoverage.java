@@ -8,7 +8,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.volume.BackupLabels;
-import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.UnpinnedBackups;
 import io.skep.control.volume.VolumeRecords;
@@ -195,31 +195,38 @@ public final class MountCoverage {
 
     private void addOther(Mount mount) {
         String target = mount.getTarget();
-        switch (mount.getType()) {
-            case TMPFS -> add(target, "tmpfs", Protection.DISPOSABLE, "in memory");
-            case NPIPE -> add(target, "npipe " + mount.getSource(), Protection.NOT_DATA, "a named pipe");
-            case BIND -> addBind(mount);
-            default -> {
-                String source = mount.getSource().isEmpty() ? "anonymous volume" : "volume " + mount.getSource();
-                if (addIfSettled(mount, source)) {
-                    return;
-                } else if (mount.getSource().isEmpty()) {
-                    addAnonymous(target, source);
-                } else if (mount.getType() != Mount.Type.VOLUME || !NamedMount.isLocal(mount)) {
-                    addUnprotected(target, source, "a driver or a device stores it", List.of());
-                } else if (NamedMount.of(service, 1).stream()
-                        .anyMatch(each -> each.mount().equals(mount))) {
-                    add(target, source, Protection.NOT_DATA, "the service has no task");
-                } else {
-                    addUnprotected(target, source, "its name differs by node or task", List.of(MountHints.PER_SLOT));
-                }
-            }
+        MountData data = MountData.of(mount);
+        switch (data) {
+            case MountData.InMemory _ -> add(target, "tmpfs", Protection.DISPOSABLE, "in memory");
+            case MountData.Pipe _ -> add(target, "npipe " + mount.getSource(), Protection.NOT_DATA, "a named pipe");
+            case MountData.HostBind host -> addBind(mount, host);
+            case MountData.Named _, MountData.Anonymous _, MountData.External _, MountData.Unsupported _ ->
+                addVolume(mount, data);
         }
     }
 
-    private void addBind(Mount mount) {
-        String source = "bind " + mount.getSource();
-        if (BackupMounts.isSystemPath(mount.getSource())) {
+    private void addVolume(Mount mount, MountData data) {
+        String target = mount.getTarget();
+        String source = mount.getSource().isEmpty() ? "anonymous volume" : "volume " + mount.getSource();
+        if (addIfSettled(mount, source)) {
+            return;
+        }
+        if (mount.getSource().isEmpty()) {
+            // Unlike in safe updates, also if a driver stores it.
+            addAnonymous(target, source);
+        } else if (!(data instanceof MountData.Named)) {
+            addUnprotected(target, source, "a driver or a device stores it", List.of());
+        } else if (NamedMount.of(service, 1).stream()
+                .anyMatch(each -> each.mount().equals(mount))) {
+            add(target, source, Protection.NOT_DATA, "the service has no task");
+        } else {
+            addUnprotected(target, source, "its name differs by node or task", List.of(MountHints.PER_SLOT));
+        }
+    }
+
+    private void addBind(Mount mount, MountData.HostBind host) {
+        String source = "bind " + host.source();
+        if (host.isSystemFile()) {
             add(mount.getTarget(), source, Protection.NOT_DATA, "a socket or system file");
         } else if (!addIfSettled(mount, source)) {
             addUnprotected(mount.getTarget(), source, "it is a path of the host", hints.backUpBind(mount));

@@ -7,6 +7,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -72,7 +73,7 @@ final class MountHints {
     }
 
     List<Hint> backUpBind(Mount mount) {
-        if (!service.getSpec().hasReplicated() || !BackupMounts.isDataBind(mount)) {
+        if (!service.getSpec().hasReplicated() || !MountData.of(mount).isDataBind()) {
             return List.of(new Hint("copy the directory to a pinned volume with \"skep volume import\"", ""));
         }
         Hint label = listForBackup("back it up, which keeps the tasks on its node", mount.getTarget());

@@ -7,6 +7,7 @@ import io.skep.control.job.JobRuns;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -111,7 +112,9 @@ public final class RehearsalState {
     /** Names something that a task of the service would share with the real cluster's, or returns null. */
     private static @Nullable String externalResource(ClusterState state, Service service) {
         for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
-            if (mount.getType() == Mount.Type.VOLUME && !mount.getReadonly() && isOffHost(mount)) {
+            if (MountData.of(mount) instanceof MountData.External external
+                    && !mount.getReadonly()
+                    && !external.isTmpfs()) {
                 return "the storage at " + mount.getTarget();
             }
         }
@@ -130,14 +133,6 @@ public final class RehearsalState {
             }
         }
         return null;
-    }
-
-    private static boolean isOffHost(Mount mount) {
-        return !NamedMount.isLocal(mount)
-                && !mount.getVolumeOptions()
-                        .getDriverConfig()
-                        .getOptionsOrDefault("type", "")
-                        .equals("tmpfs");
     }
 
     /** Describes how the rehearsal of a state differs from its restore. */

@@ -9,6 +9,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
@@ -63,14 +64,8 @@ public final class BindPlacement {
         this.creatable = BindSources.listed(labels, SkepLabel.BINDS_CREATE.key());
     }
 
-    /** The IDs of the eligible nodes, or the reason why there are none. */
-    public record Selection(
-            Predicate<String> allows, @Nullable VolumeObstacle obstacle) {
-        public static final Selection ANY = new Selection(_ -> true, null);
-    }
-
     /** Selects among the nodes that could run the task apart from its bind mounts. */
-    public Selection select(List<String> candidateIds) {
+    public NodeSelection select(List<String> candidateIds) {
         List<Node> candidates = candidateIds.stream()
                 .<Node>mapMulti((id, found) -> {
                     Node node = state.nodes().get(id);
@@ -92,17 +87,14 @@ public final class BindPlacement {
         }
         if (chosen.isEmpty()) {
             // The same reason at every attempt, so that the status is not rewritten.
-            return new Selection(
-                    _ -> false,
-                    candidates.stream()
-                            .min(Comparator.comparingInt(
-                                            (Node node) -> missing(node).size())
-                                    .thenComparing(Node::getId))
-                            .map(this::obstacle)
-                            .orElse(null));
+            return NodeSelection.none(candidates.stream()
+                    .min(Comparator.comparingInt((Node node) -> missing(node).size())
+                            .thenComparing(Node::getId))
+                    .map(this::obstacle)
+                    .orElse(null));
         }
         long most = chosen.stream().mapToLong(this::nearCount).max().orElseThrow();
-        return new Selection(
+        return new NodeSelection(
                 chosen.stream()
                         .filter(node -> nearCount(node) == most)
                         .map(Node::getId)

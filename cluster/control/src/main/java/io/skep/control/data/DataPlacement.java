@@ -9,6 +9,7 @@ import io.skep.control.model.Constraints;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataUse;
@@ -45,9 +46,6 @@ public final class DataPlacement {
      * @param resumed whether the service has not used any of them since it was deployed
      */
     private record Location(String source, List<DataUse> copies, boolean perNode, boolean resumed) {}
-
-    /** The IDs of the eligible nodes, or the reason why the task waits. */
-    public record Selection(List<String> nodeIds, @Nullable VolumeObstacle obstacle) {}
 
     public DataPlacement(ClusterState state, Task task) {
         this.state = state;
@@ -100,17 +98,17 @@ public final class DataPlacement {
     }
 
     /** Selects among the nodes that could run the task apart from its data. */
-    public Selection select(List<String> candidateIds) {
+    public NodeSelection select(List<String> candidateIds) {
         List<String> chosen = candidateIds;
         for (Location location : locations) {
             List<String> withData = withCopy(chosen, location, use -> !location.perNode() || !hasTaskOn(use, true));
             if (!withData.isEmpty()) {
                 chosen = withData;
             } else if (waits(location, chosen)) {
-                return new Selection(List.of(), obstacle(location));
+                return NodeSelection.none(obstacle(location));
             }
         }
-        return new Selection(chosen, null);
+        return NodeSelection.of(chosen);
     }
 
     private static List<String> withCopy(List<String> nodeIds, Location location, Predicate<DataUse> wanted) {

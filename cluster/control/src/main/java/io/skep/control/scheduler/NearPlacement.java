@@ -1,7 +1,6 @@
 package io.skep.control.scheduler;
 
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.control.bind.BindPlacement.Selection;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NearGroups;
@@ -9,6 +8,7 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -42,22 +42,20 @@ final class NearPlacement {
     }
 
     /** Selects among the nodes that could run the task. */
-    Selection select(List<String> candidateIds) {
+    NodeSelection select(List<String> candidateIds) {
         Service own = state.services().get(task.getServiceId());
         if (own == null) {
-            return Selection.ANY;
+            return NodeSelection.ANY;
         }
         List<Service> others = members.stream()
                 .filter(member -> !member.getId().equals(own.getId()) && !TaskStates.isGlobal(member))
                 .toList();
         Set<String> withOthers = nodesOf(others.stream());
         if (withOthers.stream().anyMatch(nodeId -> !candidateIds.contains(nodeId) && isAboutToBeFree(nodeId))) {
-            return new Selection(
-                    _ -> false,
-                    new VolumeObstacle(
-                            WaitingReason.PREVIOUS_TASK,
-                            "waiting for the previous task to stop, to run near the same services",
-                            List.of()));
+            return NodeSelection.none(new VolumeObstacle(
+                    WaitingReason.PREVIOUS_TASK,
+                    "waiting for the previous task to stop, to run near the same services",
+                    List.of()));
         }
         String anchor = NearGroups.anchorName(own);
         String stack = StackUpdates.stackOf(own);
@@ -78,7 +76,7 @@ final class NearPlacement {
             List<String> preferred = chosen.stream().filter(rule).toList();
             chosen = preferred.isEmpty() ? chosen : preferred;
         }
-        return new Selection(Set.copyOf(chosen)::contains, null);
+        return NodeSelection.of(chosen);
     }
 
     private boolean matches(List<Constraint> constraints, String nodeId) {

@@ -1,30 +1,27 @@
 package io.skep.control.scheduler;
 
-import io.skep.control.bind.BindPlacement;
-import io.skep.control.bind.BindSources;
-import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
-import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the scheduler's filters to one node, without scheduling anything. */
+/** Applies the scheduler's filters and each {@link PlacementRule} to one node, without scheduling anything. */
 public final class NodeFit {
     private final ClusterState state;
+    private final Node node;
     private final NodeLoad load;
     private final List<Task> placed;
 
     /** @param leaving the node's tasks whose resources count as free */
     NodeFit(ClusterState state, Node node, Predicate<Task> leaving) {
         this.state = state;
+        this.node = node;
         this.load = new NodeLoad(node.getId(), 0, 0);
         this.placed = new ArrayList<>(state.tasksOfNode(node.getId()));
         load.setNode(node, 0);
@@ -54,18 +51,11 @@ public final class NodeFit {
         if (filter != null) {
             return filter.explain(1);
         }
-        Node node = load.node();
-        String byBinds = node == null || !BindSources.applyTo(state, task)
-                ? null
-                : new BindPlacement(state, task, VolumePlacement.of(state, task)).rejection(node);
-        if (byBinds != null) {
-            return byBinds;
-        }
-        Service provider = NetworkModes.provider(state, task.getSpec());
-        if (provider != null
-                && provider.getSpec().hasGlobal()
-                && NetworkModes.liveTaskOn(state, provider, load.nodeId()) == null) {
-            return "service " + DisplayFormat.serviceName(provider) + " has no task there";
+        for (PlacementRule rule : PlacementRule.IN_ORDER) {
+            String rejection = rule.moveRejection(state, task, node);
+            if (rejection != null) {
+                return rejection;
+            }
         }
         List<GenericResource> claimed = load.claim(task.getSpec().getResources().getReservations());
         load.add(task.toBuilder()

@@ -2,10 +2,7 @@ package io.skep.control.scheduler;
 
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.control.bind.BindPlacement;
 import io.skep.control.bind.BindSources;
-import io.skep.control.data.DataPlacement;
-import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NearGroups;
 import io.skep.control.model.NetworkGroups;
@@ -14,6 +11,7 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
+import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
@@ -44,8 +42,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,10 +71,8 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Placing a task costs O(log nodes), and a group costs O(tasks of its service). An uncached requirement costs
- * O(nodes), as does the first unschedulable task. Tasks that may have pinned volumes are placed one by one, as
- * {@link VolumePlacement} allows, and so are those that share a network namespace ({@link NetworkPlacement}) or locate
- * their bind sources ({@link BindPlacement}) or return to their data ({@link DataPlacement}) or prefer the node of
- * other services ({@link NearPlacement}), which costs O(nodes) each.
+ * O(nodes), as does the first unschedulable task. Tasks that a {@link PlacementRule} may affect are placed one by one,
+ * which costs up to O(nodes) each.
  *
  * <p><b>Bounds.</b> All pools except the newest together hold at most {@value #POOLED_PER_NODE_MAX} entries per node.
  * Reasons are cached for {@value #REASONS_MAX} node-group pairs plus the newest group. Both caches use LRU eviction.
@@ -148,30 +142,6 @@ public final class Scheduler implements Loop {
                     && a.getLogDriver().equals(b.getLogDriver())
                     && a.getNetworksCount() == 0
                     && b.getNetworksCount() == 0;
-        }
-    }
-
-    /** The volume, network namespace and bind mount rules of one task, valid until the state changes. */
-    private record PlacementRules(Task task, VolumePlacement volumes, NetworkPlacement network, BindPlacement binds) {
-        static PlacementRules of(ClusterState state, NetworkGroups groups, VolumePlacement volumes) {
-            Task task = volumes.task();
-            return new PlacementRules(
-                    task,
-                    volumes,
-                    new NetworkPlacement(state, groups, task, volumes),
-                    new BindPlacement(state, task, volumes));
-        }
-
-        @Nullable
-        VolumeObstacle exclusion(String nodeId) {
-            VolumeObstacle exclusion = network.exclusion(nodeId);
-            return exclusion != null ? exclusion : volumes.exclusion(nodeId);
-        }
-
-        /** Claims the task's bind sources and volumes on a node, and returns the task to assign. */
-        Task claim(Transaction transaction, String nodeId) {
-            binds.claim(transaction, nodeId);
-            return network.join(volumes.claim(transaction, task, nodeId), nodeId);
         }
     }
 
@@ -523,7 +493,8 @@ public final class Scheduler implements Loop {
             return;
         }
         ClusterState state = transaction.state();
-        PlacementRules rules = PlacementRules.of(state, new NetworkGroups(state), VolumePlacement.of(state, task));
+        TaskPlacement rules =
+                TaskPlacement.of(state, nearGroups, new NetworkGroups(state), VolumePlacement.of(state, task));
         VolumeObstacle obstacle = obstacle(rules);
         if (obstacle != null) {
             explain(transaction, now, task, obstacle.asWait());
@@ -534,7 +505,7 @@ public final class Scheduler implements Loop {
             explain(transaction, now, task, new TaskWait(WaitingReason.NO_SUITABLE_NODE, reason.explain(1)));
             return;
         }
-        VolumeObstacle byBinds = select(state, rules).obstacle();
+        VolumeObstacle byBinds = select(rules).obstacle();
         if (byBinds != null) {
             explain(transaction, now, task, byBinds.asWait());
             return;
@@ -542,74 +513,52 @@ public final class Scheduler implements Loop {
         assign(transaction, rules.claim(transaction, load.nodeId()), load, status(TaskState.ASSIGNED, CONFIRMED, now));
     }
 
-    private @Nullable VolumeObstacle obstacle(PlacementRules rules) {
-        VolumeObstacle obstacle = rules.volumes().obstacle();
-        return obstacle != null ? obstacle : networkObstacle(rules.task(), rules.network());
+    private @Nullable VolumeObstacle obstacle(TaskPlacement rules) {
+        VolumeObstacle obstacle = rules.obstacle();
+        return obstacle != null ? obstacle : providerRejection(rules.task(), rules.network());
     }
 
     /** Returns why a task stays pending because of its bind mounts or its unpinned data, or null. */
     public @Nullable VolumeObstacle bindObstacle(ClusterState state, NetworkGroups groups, Task task) {
-        PlacementRules rules = PlacementRules.of(state, groups, VolumePlacement.of(state, task));
-        return obstacle(rules) == null ? select(state, rules).obstacle() : null;
+        TaskPlacement rules = TaskPlacement.of(state, nearGroups, groups, VolumePlacement.of(state, task));
+        return obstacle(rules) == null ? select(rules).obstacle() : null;
     }
 
-    /** Applies a task's unpinned data, its bind mounts and then its group to the nodes that everything else allows. */
-    private BindPlacement.Selection select(ClusterState state, PlacementRules rules) {
-        Task task = rules.task();
-        DataPlacement data = new DataPlacement(state, task);
-        boolean locatesBinds = BindSources.applyTo(state, task);
-        List<Service> group = nearGroups.members(state, task.getServiceId());
-        if (!locatesBinds && !data.applies() && group.isEmpty()) {
-            return BindPlacement.Selection.ANY;
-        }
-        List<String> candidates = Stream.of(
-                        task.getNodeId(),
-                        rules.network().nodeId(),
-                        rules.volumes().ownerId())
-                .filter(nodeId -> !nodeId.isEmpty())
-                .limit(1)
-                .collect(Collectors.toCollection(ArrayList::new));
-        boolean hasChoice = candidates.isEmpty();
-        if (hasChoice) {
-            forEachNode(task, (load, filters, count) -> {
-                if (filters.rejection(load, count) == null && rules.exclusion(load.nodeId()) == null) {
-                    candidates.add(load.nodeId());
-                }
-            });
-        }
-        DataPlacement.Selection withData = data.select(candidates);
-        BindPlacement.Selection allowed = locatesBinds && withData.obstacle() == null
-                ? rules.binds().select(withData.nodeIds())
-                : new BindPlacement.Selection(Set.copyOf(withData.nodeIds())::contains, withData.obstacle());
-        return group.isEmpty() || !hasChoice || allowed.obstacle() != null
-                ? allowed
-                : new NearPlacement(state, task, group)
-                        .select(candidates.stream().filter(allowed.allows()).toList());
+    private NodeSelection select(TaskPlacement rules) {
+        return rules.select(() -> suitableNodes(rules.task()));
+    }
+
+    private List<String> suitableNodes(Task task) {
+        List<String> suitable = new ArrayList<>();
+        forEachNode(task, (load, filters, count) -> {
+            if (filters.rejection(load, count) == null) {
+                suitable.add(load.nodeId());
+            }
+        });
+        return suitable;
     }
 
     /** Returns why a task stays pending because it shares a network namespace, or null. */
     public @Nullable VolumeObstacle networkObstacle(ClusterState state, NetworkGroups groups, Task task) {
         NetworkPlacement network = new NetworkPlacement(state, groups, task, VolumePlacement.of(state, task));
-        VolumeObstacle obstacle = networkObstacle(task, network);
+        VolumeObstacle obstacle = network.obstacle();
+        if (obstacle == null) {
+            obstacle = providerRejection(task, network);
+        }
         if (obstacle != null || !task.getNodeId().isEmpty() || !network.nodeId().isEmpty()) {
             return obstacle;
         }
-        List<String> suitable = new ArrayList<>();
-        forEachNode(task, (load, filters, ofService) -> {
-            if (filters.rejection(load, ofService) == null) {
-                suitable.add(load.nodeId());
-            }
-        });
+        List<String> suitable = suitableNodes(task);
         return suitable.isEmpty() || suitable.stream().anyMatch(nodeId -> network.exclusion(nodeId) == null)
                 ? null
                 : network.exclusion(suitable.getFirst());
     }
 
-    private @Nullable VolumeObstacle networkObstacle(Task task, NetworkPlacement network) {
-        VolumeObstacle obstacle = network.obstacle();
+    /** Returns the obstacle of a companion whose provider's node fails a filter, or null. */
+    private @Nullable VolumeObstacle providerRejection(Task task, NetworkPlacement network) {
         NodeLoad load = loads.get(network.nodeId());
-        if (obstacle != null || load == null) {
-            return obstacle;
+        if (load == null) {
+            return null;
         }
         NodeFilter reason = rejection(task, load, network.staysOnDrainedNode());
         return reason == null ? null : network.nodeRejected(reason.explain(1));
@@ -636,12 +585,7 @@ public final class Scheduler implements Loop {
         // Register the counts even if they are empty, so that assignments update this same object.
         SlotCounts counts = ofService.computeIfAbsent(group.serviceId(), id -> new SlotCounts());
         boolean done;
-        if (VolumePlacement.mayApply(transaction.state(), sample)
-                || BindSources.applyTo(transaction.state(), sample)
-                || DataPlacement.mayApply(transaction.state(), sample)
-                || !nearGroups.members(transaction.state(), group.serviceId()).isEmpty()
-                || StackIsolation.isRequired(transaction.state(), sample)
-                || NetworkModes.sharesNamespace(transaction.state(), sample)) {
+        if (TaskPlacement.isNeeded(transaction.state(), nearGroups, sample)) {
             done = placeOneByOne(transaction, now, waitingTasks, counts);
         } else {
             NodeRejections rejected = rejections.get(filters);
@@ -712,13 +656,11 @@ public final class Scheduler implements Loop {
                 return false;
             }
             // An earlier task may have claimed one of its volumes.
-            PlacementRules rules =
-                    PlacementRules.of(transaction.state(), groups, initial.withState(transaction.state()));
+            TaskPlacement rules =
+                    TaskPlacement.of(transaction.state(), nearGroups, groups, initial.withState(transaction.state()));
             VolumeObstacle obstacle = obstacle(rules);
-            BindPlacement.Selection binds = obstacle != null
-                    ? new BindPlacement.Selection(_ -> false, obstacle)
-                    : select(transaction.state(), rules);
-            obstacle = binds.obstacle();
+            NodeSelection selection = obstacle != null ? NodeSelection.none(obstacle) : select(rules);
+            obstacle = selection.obstacle();
             TaskWait why;
             if (obstacle != null) {
                 why = obstacle.asWait();
@@ -726,7 +668,7 @@ public final class Scheduler implements Loop {
                 why = placeWithProvider(transaction, now, rules);
             } else {
                 why = rules.volumes().ownerId().isEmpty()
-                        ? placeOnAnyNode(transaction, now, rules, binds.allows(), counts)
+                        ? placeOnAnyNode(transaction, now, rules, selection.allows(), counts)
                         : placeOnOwner(transaction, now, rules);
             }
             if (why != null) {
@@ -737,7 +679,7 @@ public final class Scheduler implements Loop {
     }
 
     /** Returns why the task stays pending, or null if it was assigned. */
-    private @Nullable TaskWait placeWithProvider(Transaction transaction, Instant now, PlacementRules rules) {
+    private @Nullable TaskWait placeWithProvider(Transaction transaction, Instant now, TaskPlacement rules) {
         VolumeObstacle exclusion = rules.volumes().exclusion(rules.network().nodeId());
         NodeLoad load = loads.get(rules.network().nodeId());
         if (exclusion != null || load == null) {
@@ -748,7 +690,7 @@ public final class Scheduler implements Loop {
     }
 
     /** Returns why the task stays pending, or null if it was assigned. */
-    private @Nullable TaskWait placeOnOwner(Transaction transaction, Instant now, PlacementRules rules) {
+    private @Nullable TaskWait placeOnOwner(Transaction transaction, Instant now, TaskPlacement rules) {
         NodeLoad load = Objects.requireNonNull(loads.get(rules.volumes().ownerId()));
         NodeFilter reason = rejection(rules.task(), load, rules.volumes().staysOnDrainedOwner());
         if (reason != null) {
@@ -760,11 +702,7 @@ public final class Scheduler implements Loop {
 
     /** Returns why the task stays pending, or null if it was assigned. */
     private @Nullable TaskWait placeOnAnyNode(
-            Transaction transaction,
-            Instant now,
-            PlacementRules rules,
-            Predicate<String> allowedByBinds,
-            SlotCounts counts) {
+            Transaction transaction, Instant now, TaskPlacement rules, Predicate<String> selected, SlotCounts counts) {
         NodeFilters filters = lastFilters.of(rules.task());
         NodeRejections known = rejections.get(filters);
         if (known != null && !known.acceptsAny(counts)) {
@@ -775,7 +713,7 @@ public final class Scheduler implements Loop {
         NodeLoad load = placement.takeBestNode();
         while (load != null) {
             VolumeObstacle exclusion = rules.exclusion(load.nodeId());
-            if (exclusion == null && allowedByBinds.test(load.nodeId())) {
+            if (exclusion == null && selected.test(load.nodeId())) {
                 assign(
                         transaction,
                         rules.claim(transaction, load.nodeId()),

@@ -1,0 +1,165 @@
+package io.skep.control.scheduler;
+
+import io.skep.control.bind.BindPlacement;
+import io.skep.control.bind.BindSources;
+import io.skep.control.data.DataPlacement;
+import io.skep.control.isolation.StackIsolation;
+import io.skep.control.model.NearGroups;
+import io.skep.control.model.NetworkModes;
+import io.skep.control.volume.NodeSelection;
+import io.skep.control.volume.VolumeObstacle;
+import io.skep.control.volume.VolumePlacement;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules that decide where a task can run, beyond its {@link NodeFilters}. An earlier rule takes precedence.
+ * {@link TaskPlacement} applies them to a pending task, and {@link NodeFit} to one that would move.
+ */
+enum PlacementRule {
+    /** Unpinned data. Moves do not check it. */
+    DATA {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            return DataPlacement.mayApply(state, task);
+        }
+
+        @Override
+        @Nullable
+        Selector selector(TaskPlacement placement) {
+            DataPlacement data = new DataPlacement(placement.state(), placement.task());
+            return data.applies() ? data::select : null;
+        }
+    },
+
+    /** Bind sources. Moves accept a missing source that no node has had, even if it cannot be created. */
+    BINDS {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            return BindSources.applyTo(state, task);
+        }
+
+        @Override
+        @Nullable
+        Selector selector(TaskPlacement placement) {
+            return BindSources.applyTo(placement.state(), placement.task()) ? placement.binds()::select : null;
+        }
+
+        @Override
+        @Nullable
+        String moveRejection(ClusterState state, Task task, Node node) {
+            return BindSources.applyTo(state, task)
+                    ? new BindPlacement(state, task, VolumePlacement.of(state, task)).rejection(node)
+                    : null;
+        }
+    },
+
+    /** Volumes that have a record. Moves do not check them here, because they change the owner. */
+    VOLUMES {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            return VolumePlacement.mayApply(state, task);
+        }
+
+        @Override
+        @Nullable
+        VolumeObstacle obstacle(TaskPlacement placement) {
+            return placement.volumes().obstacle();
+        }
+
+        @Override
+        @Nullable
+        VolumeObstacle exclusion(TaskPlacement placement, String nodeId) {
+            return placement.volumes().exclusion(nodeId);
+        }
+    },
+
+    /** Shared network namespaces and isolation. Moves check only for a global provider, which cannot move along. */
+    NETWORK {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            return StackIsolation.isRequired(state, task) || NetworkModes.sharesNamespace(state, task);
+        }
+
+        @Override
+        @Nullable
+        VolumeObstacle obstacle(TaskPlacement placement) {
+            return placement.network().obstacle();
+        }
+
+        @Override
+        @Nullable
+        VolumeObstacle exclusion(TaskPlacement placement, String nodeId) {
+            return placement.network().exclusion(nodeId);
+        }
+
+        @Override
+        @Nullable
+        String moveRejection(ClusterState state, Task task, Node node) {
+            Service provider = NetworkModes.provider(state, task.getSpec());
+            return provider != null
+                            && provider.getSpec().hasGlobal()
+                            && NetworkModes.liveTaskOn(state, provider, node.getId()) == null
+                    ? "service " + DisplayFormat.serviceName(provider) + " has no task there"
+                    : null;
+        }
+    },
+
+    /** The preference for the node of other services. Moves do not check it. */
+    NEAR {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            return !near.members(state, task.getServiceId()).isEmpty();
+        }
+
+        @Override
+        @Nullable
+        Selector selector(TaskPlacement placement) {
+            List<Service> group =
+                    placement.near().members(placement.state(), placement.task().getServiceId());
+            return group.isEmpty() || !placement.fixedNodeId().isEmpty()
+                    ? null
+                    : new NearPlacement(placement.state(), placement.task(), group)::select;
+        }
+    };
+
+    static final List<PlacementRule> IN_ORDER = List.of(values());
+
+    /** Selects among the nodes that the filters and the earlier rules allow. */
+    @FunctionalInterface
+    interface Selector {
+        NodeSelection select(List<String> candidateIds);
+    }
+
+    /** Returns whether the rule may affect a task or another slot of its service. */
+    abstract boolean mayApply(ClusterState state, NearGroups near, Task task);
+
+    /** Returns why the task stays pending regardless of the filters, or null. */
+    @Nullable
+    VolumeObstacle obstacle(TaskPlacement placement) {
+        return null;
+    }
+
+    /** Returns why a task that has a choice of nodes must not take this one, or null. */
+    @Nullable
+    VolumeObstacle exclusion(TaskPlacement placement, String nodeId) {
+        return null;
+    }
+
+    /** Returns null unless the rule has to compare the task's candidates, which costs O(nodes). */
+    @Nullable
+    Selector selector(TaskPlacement placement) {
+        return null;
+    }
+
+    /** Returns why a task could not move to a node together with its pinned volumes, or null. */
+    @Nullable
+    String moveRejection(ClusterState state, Task task, Node node) {
+        return null;
+    }
+}

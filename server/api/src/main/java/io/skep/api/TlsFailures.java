@@ -41,7 +41,9 @@ final class TlsFailures {
             String text = String.valueOf(cause.getMessage());
             String lower = text.toLowerCase(Locale.ROOT);
             // With TLS 1.3, some clients send the alert unencrypted, which is too short for an encrypted record.
-            if (lower.contains("alert") || lower.contains("bad_packet_length")) {
+            if (lower.contains("alert")
+                    || lower.contains("bad_packet_length")
+                    || lower.contains("aead cipher fragment (2)")) {
                 return "the client rejected this server's certificate or TLS version (" + text + ")";
             }
             if (cause instanceof ClosedChannelException || lower.contains("connection reset")) {

@@ -101,7 +101,7 @@ final class DistributionClientTest {
             assertThat(get(registries, "https://localhost:" + port + "/")).isEqualTo("localhost:" + port);
             assertThatThrownBy(() -> get(registries, "https://127.0.0.3:" + port + "/"))
                     .as("the name is still verified")
-                    .hasMessageContainingAll("hostname", "127.0.0.3");
+                    .hasMessageContaining("No subject alternative names matching IP address 127.0.0.3");
         } finally {
             server.stop(0);
         }

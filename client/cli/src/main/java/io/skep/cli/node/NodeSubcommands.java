@@ -8,7 +8,7 @@ import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.service.TaskProgress;
-import io.skep.cli.service.TaskWait;
+import io.skep.cli.service.TaskWaitOptions;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.SpecEdits;
@@ -157,7 +157,7 @@ final class NodeSubcommands {
         private List<String> names = new ArrayList<>();
 
         @Mixin
-        private TaskWait wait = new TaskWait();
+        private TaskWaitOptions wait = new TaskWaitOptions();
 
         Drain(CommandContext terminal) {
             super(terminal);

@@ -24,7 +24,7 @@ public abstract class LifecycleCommand extends ApiCommand {
     private ProjectOptions project = new ProjectOptions();
 
     @Mixin
-    private TaskWait wait = new TaskWait();
+    private TaskWaitOptions wait = new TaskWaitOptions();
 
     @Parameters(paramLabel = "SERVICE", description = "Service (default: all of the project's stack)")
     private List<String> names = new ArrayList<>();

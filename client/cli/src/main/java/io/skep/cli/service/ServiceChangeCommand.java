@@ -16,7 +16,7 @@ abstract class ServiceChangeCommand extends ApiCommand {
     private ProjectOptions project = new ProjectOptions();
 
     @Mixin
-    private TaskWait wait = new TaskWait();
+    private TaskWaitOptions wait = new TaskWaitOptions();
 
     ServiceChangeCommand(CommandContext terminal) {
         super(terminal);

@@ -31,6 +31,7 @@ public final class StoppedDependencies {
             earlier.addAll(TaskProgress.taskIds(api, name));
             api.call(ServiceRoutes.START.at(name));
         }
-        new TaskWait().await(terminal, names, "starting", name -> TaskProgress.ofStart(api, name, earlier, true));
+        new TaskWaitOptions()
+                .await(terminal, names, "starting", name -> TaskProgress.ofStart(api, name, earlier, true));
     }
 }

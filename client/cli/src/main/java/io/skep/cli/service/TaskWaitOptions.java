@@ -14,7 +14,7 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The options of a command that waits for tasks, and that wait. */
-public final class TaskWait {
+public final class TaskWaitOptions {
     private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(200), 5);
 
     @Option(

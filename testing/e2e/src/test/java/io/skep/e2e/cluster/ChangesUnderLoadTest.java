@@ -3,7 +3,6 @@ package io.skep.e2e.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.HttpLoad;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
@@ -16,11 +15,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotates a secret, drains a node and rebalances on two Skep nodes, while clients send requests to both. */
-@ExtendWith(FailureDiagnostics.class)
 class ChangesUnderLoadTest {
     /** The service serves its secret, and fails to start with a bad one. */
     private static final String STACK = """

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.api.TokenRegistry;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
@@ -19,10 +18,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests Skep nodes that run containers, in a Skep cluster and as workers of Docker managers. */
-@ExtendWith(FailureDiagnostics.class)
 @Order(2)
 class EngineSwarmTest {
     /** What four tasks print: their slot and the secret. */

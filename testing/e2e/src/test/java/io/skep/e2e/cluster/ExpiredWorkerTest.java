@@ -9,7 +9,6 @@ import io.skep.certs.swarm.NodeCredentials;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -20,13 +19,11 @@ import java.time.Instant;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests a Skep worker whose certificate expired while it was offline, under a Docker manager, which does not renew
  * expired certificates.
  */
-@ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class ExpiredWorkerTest {
     private final Lab lab = new Lab("expir");

@@ -3,17 +3,14 @@ package io.skep.e2e.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests a host on which other programs have Skep's ports, and whose data directory cannot hold overlays. */
-@ExtendWith(FailureDiagnostics.class)
 class HostObstaclesTest {
     private final Lab lab = new Lab("obst");
     private final LabHost host = lab.add(1);

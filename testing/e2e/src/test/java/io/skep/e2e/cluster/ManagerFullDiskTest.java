@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -13,10 +12,8 @@ import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests one of three managers whose disk is full: it serves requests, and is counted out until it has space again. */
-@ExtendWith(FailureDiagnostics.class)
 class ManagerFullDiskTest {
     private final Lab lab = new Lab("mfull");
     private final LabSwarm swarm = new LabSwarm(lab);

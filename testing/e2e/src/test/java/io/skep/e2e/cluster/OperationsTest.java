@@ -3,7 +3,6 @@ package io.skep.e2e.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.ClientRequests;
-import io.skep.e2e.lab.FailureDiagnostics;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -14,14 +13,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Runs the docker CLI's cluster commands against Skep and Docker Swarm, and requires the same exit status, output and
  * errors. Intentional differences are not covered.
  */
-@ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 // The subclass uses the same host names.

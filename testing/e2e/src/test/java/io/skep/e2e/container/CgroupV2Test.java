@@ -3,7 +3,6 @@ package io.skep.e2e.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -11,7 +10,6 @@ import io.skep.e2e.lab.Shell;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,7 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests Skep on a host with only cgroup v2. If this machine uses cgroup v1, the test host has no controllers, like a
  * single-board computer whose kernel disables them, and the warnings are tested instead.
  */
-@ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class CgroupV2Test {
     private static final String ONLY_UNIFIED =

@@ -2,7 +2,6 @@ package io.skep.e2e.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -14,10 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests which OCI runtime runs the containers of a host with the default configuration, and what the user is told. */
-@ExtendWith(FailureDiagnostics.class)
 class DefaultRuntimeTest {
     private static final String WITHOUT_SECRETS = """
             #!/bin/sh

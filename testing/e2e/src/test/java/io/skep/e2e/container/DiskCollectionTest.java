@@ -3,7 +3,6 @@ package io.skep.e2e.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
@@ -16,10 +15,8 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests what a node removes from a small disk that fills up, and what it keeps. */
-@ExtendWith(FailureDiagnostics.class)
 class DiskCollectionTest {
     private final Lab lab = new Lab("diskgc");
     private final LabSwarm swarm = new LabSwarm(lab);

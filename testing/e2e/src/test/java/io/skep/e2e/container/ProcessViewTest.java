@@ -3,7 +3,6 @@ package io.skep.e2e.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -14,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * probe, the cases and the stated differences are in {@code src/test/data/process}. {@code bin/process-compare} runs
  * them with AppArmor and cgroup v2.
  */
-@ExtendWith(FailureDiagnostics.class)
 class ProcessViewTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final String TOOL =

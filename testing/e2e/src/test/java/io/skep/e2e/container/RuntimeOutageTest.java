@@ -3,17 +3,14 @@ package io.skep.e2e.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests a worker whose containerd hangs: only its dead task is replaced, it gets no new one, and the tools say why. */
-@ExtendWith(FailureDiagnostics.class)
 class RuntimeOutageTest {
     private static final String CAUSE = "containerd is not responding";
 

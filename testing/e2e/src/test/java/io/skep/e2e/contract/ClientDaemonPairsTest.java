@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.e2e.contract.OwnerSteps.Effect;
 import io.skep.e2e.install.EarlierRelease;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -17,10 +16,8 @@ import java.util.concurrent.Future;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs the same steps with the clients and daemons of the last release and of this build, in all four pairs. */
-@ExtendWith(FailureDiagnostics.class)
 class ClientDaemonPairsTest {
     private static final EarlierRelease RELEASE = EarlierRelease.V0_4_0;
 

@@ -3,7 +3,6 @@ package io.skep.e2e.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.contract.Contract;
-import io.skep.e2e.lab.FailureDiagnostics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,10 +10,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Repeats the recorded sessions of releases, and expects their exit codes, statuses, JSON fields and metrics. */
-@ExtendWith(FailureDiagnostics.class)
 class RecordedSessionTest {
     @Test
     void onOneNode() throws IOException {

@@ -3,7 +3,6 @@ package io.skep.e2e.dashboard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.install.EarlierRelease;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.proxy.ProxyLab;
@@ -12,10 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The login in front of apps, with HAProxy and Chromium. {@code LoginRendererTest} has more malformed requests. */
-@ExtendWith(FailureDiagnostics.class)
 class AppLoginTest {
     private static final String PHOTOS = "https://photos.apps.home";
     private static final String NOTES = "https://notes.apps.home";

@@ -3,7 +3,6 @@ package io.skep.e2e.dashboard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -17,11 +16,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The dashboard behind the proxy on three managers, in Chromium, through failures of its process and of managers. */
 @EnabledIfSystemProperty(named = "skep.proxy.faults", matches = "true", disabledReason = "runs in bin/test --long")
-@ExtendWith(FailureDiagnostics.class)
 class DashboardLoginFaultsTest {
     private static final Pattern PID = Pattern.compile("pid=(\\d+)");
     private static final String STATUS =

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.SocketApi;
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -25,13 +24,11 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Walks through {@code skep dashboard} by keyboard, in a real browser against a real cluster of two nodes, and audits
  * each view. The tests are the steps of one walk.
  */
-@ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Order(1)
@@ -133,7 +130,7 @@ class DashboardTest {
         browser.type(Browser.ESCAPE);
 
         browser.press("shop_mail");
-        browser.awaitTextIn(".pair", "Finding", "Last logs of shop_mail.1", "cannot reach smtp.example");
+        browser.awaitTextIn(".pair", "Diagnosis", "Last logs of shop_mail.1", "cannot reach smtp.example");
         browser.awaitTextIn("[aria-label='Task history']", "non-zero exit (3)");
         audit.check("failed-service");
         browser.type(Browser.ESCAPE);

@@ -3,7 +3,6 @@ package io.skep.e2e.dashboard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -14,10 +13,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** An owner's path from an invitation on a new device to the HTTPS view, in Chromium. */
-@ExtendWith(FailureDiagnostics.class)
 class HttpsViewTest {
     private final Lab lab = new Lab("hview");
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
@@ -17,13 +16,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the path from a git push to a running service, using a CI server in the cluster and the cluster registry. The
  * service runs on managers, on a worker that reports itself as ARM64, and on a Docker Engine.
  */
-@ExtendWith(FailureDiagnostics.class)
 class CiPipelineTest {
     private static final String APP = """
         version: "3.8"

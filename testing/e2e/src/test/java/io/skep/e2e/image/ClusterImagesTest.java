@@ -3,7 +3,6 @@ package io.skep.e2e.image;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabRegistry;
@@ -18,10 +17,8 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests image sharing between nodes. */
-@ExtendWith(FailureDiagnostics.class)
 class ClusterImagesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 

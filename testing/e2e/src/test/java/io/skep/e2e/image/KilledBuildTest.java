@@ -3,7 +3,6 @@ package io.skep.e2e.image;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -17,10 +16,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests recovery after the daemon is killed during a RUN step. */
-@ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class KilledBuildTest {
     private final Lab lab = new Lab("kill");

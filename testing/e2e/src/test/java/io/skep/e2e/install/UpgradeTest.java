@@ -6,7 +6,6 @@ import io.skep.common.ApiVersion;
 import io.skep.common.label.SkepLabel;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.HttpLoad;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
@@ -24,10 +23,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Rolling upgrades of three managers under traffic, from the last release and from feature levels 5 and 2. */
-@ExtendWith(FailureDiagnostics.class)
 @Order(2)
 class UpgradeTest {
     private static final String SERVER =

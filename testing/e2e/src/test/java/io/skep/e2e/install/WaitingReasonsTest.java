@@ -4,16 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The codes of waiting tasks in a cluster with a manager of 0.4.0, which does not know them. */
-@ExtendWith(FailureDiagnostics.class)
 class WaitingReasonsTest {
     private final Lab lab = new Lab("wait");
     private final LabSwarm swarm = new LabSwarm(lab);

@@ -2,7 +2,6 @@ package io.skep.e2e.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,7 +14,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -23,7 +21,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs the examples of README.md and docs/, and every subcommand of {@code skep}, against a real cluster. The variable
  * {@code SKEP_MANUAL_PAGE} selects pages, as in {@code SKEP_MANUAL_PAGE=access.md,README.md}.
  */
-@ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Order(1)
 class ManualTest {

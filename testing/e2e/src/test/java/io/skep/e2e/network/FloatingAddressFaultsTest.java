@@ -3,7 +3,6 @@ package io.skep.e2e.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -15,10 +14,8 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Takes the floating address through faults, and prints the longest time that a client got no response during each. */
-@ExtendWith(FailureDiagnostics.class)
 @EnabledIfSystemProperty(
         named = "skep.address.faults",
         matches = "true",

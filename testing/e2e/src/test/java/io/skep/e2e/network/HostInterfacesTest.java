@@ -3,17 +3,14 @@ package io.skep.e2e.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests a node that advertises an interface other than the LAN's, on which a floating address comes and goes. */
-@ExtendWith(FailureDiagnostics.class)
 class HostInterfacesTest {
     private final Lab lab = new Lab("ifaces");
     private final LabHost host = lab.add(1);

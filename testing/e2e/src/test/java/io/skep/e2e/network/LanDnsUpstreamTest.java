@@ -3,17 +3,14 @@ package io.skep.e2e.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the LAN DNS of a node whose lease names the floating address, with dnsmasq on two other hosts. */
-@ExtendWith(FailureDiagnostics.class)
 class LanDnsUpstreamTest {
     private final Lab lab = new Lab("landns");
     private final LabHost node = lab.add(1);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.SocketApi;
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -16,10 +15,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Creates and removes services with networks and ports, and checks that no kernel state leaks. */
-@ExtendWith(FailureDiagnostics.class)
 class NetworkChurnTest {
     private static final int SERVICES = Integer.getInteger("skep.soak.services", 40);
     private static final int AT_ONCE = 20;

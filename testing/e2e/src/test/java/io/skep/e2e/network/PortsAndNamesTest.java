@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -15,7 +14,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests bound ports, aliases and a task's own names on two Skep nodes and a third engine that knows none of them.
@@ -23,7 +21,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>That engine is the installed Docker. {@code -Dskep.peer=newer} selects the newer Docker, and
  * {@code -Dskep.peer=PATH} the skepd of an earlier release.
  */
-@ExtendWith(FailureDiagnostics.class)
 class PortsAndNamesTest {
     private static final String PEER = System.getProperty("skep.peer", "");
 

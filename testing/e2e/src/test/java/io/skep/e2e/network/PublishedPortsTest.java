@@ -3,7 +3,6 @@ package io.skep.e2e.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.HttpLoad;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
@@ -13,12 +12,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests published ports on Skep nodes: every node responds, tasks see the client address, and updates lose no requests.
  */
-@ExtendWith(FailureDiagnostics.class)
 class PublishedPortsTest {
     private static final int PORT = HttpLoad.PORT;
     private static final int REPLICAS = 10;

@@ -3,7 +3,6 @@ package io.skep.e2e.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -15,10 +14,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The proxy's names and certificates, as applications use them. */
-@ExtendWith(FailureDiagnostics.class)
 class AppCertificatesTest {
     private final Lab lab = new Lab("apptls");
 

@@ -3,7 +3,6 @@ package io.skep.e2e.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -15,12 +14,10 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * The proxy's certificates, with Pebble and Knot. The services have no tasks: an error page needs a certificate too.
  */
-@ExtendWith(FailureDiagnostics.class)
 @EnabledIfSystemProperty(
         named = "skep.proxy.faults",
         matches = "true",

@@ -3,7 +3,6 @@ package io.skep.e2e.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -12,10 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Orders under the conditions of a home network, with Pebble and Knot. */
-@ExtendWith(FailureDiagnostics.class)
 class CertificateOrdersTest {
     private static final String LAN_ONLY = "--label=io.skep.proxy.access=lan";
 

@@ -3,17 +3,14 @@ package io.skep.e2e.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.dashboard.PasskeyLogin;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The path from two labels to an HTTPS name, on a manager and a worker. {@link ProxyFaultsTest} has the rest. */
-@ExtendWith(FailureDiagnostics.class)
 class HttpsProxyTest {
     private final Lab lab = new Lab("https");
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.JsonView;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -20,13 +19,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * What applications get from the proxy, and what the cluster reports about them, on a manager, a Skep worker and a
  * Docker worker. The broken services start first, so that their times run together.
  */
-@ExtendWith(FailureDiagnostics.class)
 class ProxyBackendsTest {
     private static final Duration FINDING = Duration.ofMinutes(2);
     private static final String PEER_SCRIPT = """

@@ -3,7 +3,6 @@ package io.skep.e2e.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -16,12 +15,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Serves each kind of backend through both nodes of a cluster. A third host is the device, and the tunnel's far end.
  */
-@ExtendWith(FailureDiagnostics.class)
 class RoutesToAnythingTest {
     private static final String MODULES = System.getProperty("skep.home") + "/testing/lint/node_modules";
     private static final String LABEL = "--label=io.skep.proxy.";

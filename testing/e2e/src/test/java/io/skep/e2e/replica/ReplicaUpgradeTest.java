@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.e2e.install.EarlierRelease;
 import io.skep.e2e.replica.ReplicaCluster.Pair;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 /** Three managers of release 0.4.0 are upgraded one at a time, while a client writes to a replicated volume. */
 @Tag("privileged")
 @Tag("slow")
+@Order(4)
 @EnabledOnOs(architectures = "amd64", disabledReason = "User-Mode Linux runs only on x64")
 final class ReplicaUpgradeTest {
     private static final String VOLUME = Database.SQLITE.fullName();

@@ -3,7 +3,6 @@ package io.skep.e2e.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.install.EarlierRelease;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -19,11 +18,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Checks who makes the changes of a plain deployment, the leader or this client, with a manager of each release. */
 @Tag("privileged")
-@ExtendWith(FailureDiagnostics.class)
 class DeploymentEnginesTest {
     private static final String BY_CLIENT = "this client makes the changes itself";
 

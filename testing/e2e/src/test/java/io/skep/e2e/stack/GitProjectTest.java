@@ -2,7 +2,6 @@ package io.skep.e2e.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -15,11 +14,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The life of a git project's mounted files: first deploy, changes on both sides, a fresh clone and a rollback. */
 @Tag("privileged")
-@ExtendWith(FailureDiagnostics.class)
 class GitProjectTest {
     private static final String FILE = """
             services:

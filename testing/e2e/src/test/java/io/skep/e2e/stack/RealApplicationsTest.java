@@ -3,7 +3,6 @@ package io.skep.e2e.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Deploys applications of real programs with {@code skep stack deploy} and no flags, from a registry with TLS and token
@@ -35,7 +33,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * {@code skep status} must never call one unreachable. {@code -Dskep.apps=all} adds the two with databases, and watches
  * all three for ten minutes.
  */
-@ExtendWith(FailureDiagnostics.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RealApplicationsTest {
     private static final Path HOME = Path.of(System.getProperty("skep.home"));

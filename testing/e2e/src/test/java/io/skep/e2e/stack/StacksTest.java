@@ -1,7 +1,6 @@
 package io.skep.e2e.stack;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -17,13 +16,11 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Runs typical home lab stacks together on three nodes. The stacks in {@code resources/stacks} are written as they
  * would be for Docker. Their programs are small, but use the same cluster features as the real ones.
  */
-@ExtendWith(FailureDiagnostics.class)
 public class StacksTest {
     private static final Path STACKS =
             Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/resources/stacks");

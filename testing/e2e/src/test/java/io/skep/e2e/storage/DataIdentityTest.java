@@ -3,7 +3,6 @@ package io.skep.e2e.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -15,14 +14,12 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Checks that stacks from {@code docker stack deploy} get their data again after their removal, under the volume policy
  * docker. Each host has its own file system at {@link #disk}.
  */
 @Tag("privileged")
-@ExtendWith(FailureDiagnostics.class)
 class DataIdentityTest {
     private final Lab lab = new Lab("ident");
     private final LabSwarm swarm = new LabSwarm(lab);

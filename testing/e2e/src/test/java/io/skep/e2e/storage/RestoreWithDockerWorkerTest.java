@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -15,11 +14,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A Docker Engine worker finds a restored manager only at an old address. */
 @Tag("privileged")
-@ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class RestoreWithDockerWorkerTest {
     private final Lab lab = new Lab("restdw");

@@ -3,7 +3,6 @@ package io.skep.e2e.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -19,13 +18,11 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests that a shared volume never has two writers. The cluster file system is one directory that all hosts bind-mount,
  * so a node that is cut off can still write. All faults happen at once, because each takes a lease's time.
  */
-@ExtendWith(FailureDiagnostics.class)
 class SharedVolumeFenceTest {
     private static final String ROOT = "/run/shared";
 

@@ -3,7 +3,6 @@ package io.skep.e2e.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -14,10 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests volume plugins with {@code rclone serve docker}, whose remote is a local directory. */
-@ExtendWith(FailureDiagnostics.class)
 @Order(Integer.MAX_VALUE)
 class VolumePluginsTest {
     private final Lab lab = new Lab("vplug");

@@ -3,7 +3,6 @@ package io.skep.e2e.unattended;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -21,10 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs {@code skep stack deploy --safe} with a migration job, a secret, pruning, refusals and a cancellation. */
-@ExtendWith(FailureDiagnostics.class)
 @EnabledIfSystemProperty(
         named = "skep.unattended.faults",
         matches = "true",

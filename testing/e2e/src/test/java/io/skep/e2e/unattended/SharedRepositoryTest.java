@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.JsonView;
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
@@ -19,13 +18,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Three stacks follow one repository: {@code orders} with PostgreSQL, and {@code blog} and {@code wiki} through a git
  * server in the cluster.
  */
-@ExtendWith(FailureDiagnostics.class)
 class SharedRepositoryTest {
     private static final String RUNS = "sleep 10000";
 

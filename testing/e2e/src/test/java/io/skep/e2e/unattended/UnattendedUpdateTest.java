@@ -2,16 +2,13 @@ package io.skep.e2e.unattended;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.proxy.ProxyLab;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The path from a git push to a new version, or back to the old one with its data, while a client writes. */
-@ExtendWith(FailureDiagnostics.class)
 class UnattendedUpdateTest {
     private final Lab lab = new Lab("unat");
 

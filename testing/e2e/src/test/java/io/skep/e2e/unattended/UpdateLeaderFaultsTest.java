@@ -3,7 +3,6 @@ package io.skep.e2e.unattended;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -14,7 +13,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * The path of {@link UnattendedUpdateTest} on three managers and a worker, with the leader killed in each step.
@@ -22,7 +20,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>Each phase of an update waits for the worker. Its slow link lets the test see the phase, and its suspended daemon
  * then holds the update there. A phase that passes unseen gets another commit.
  */
-@ExtendWith(FailureDiagnostics.class)
 @EnabledIfSystemProperty(
         named = "skep.unattended.faults",
         matches = "true",

@@ -292,9 +292,10 @@ class DevicesTest {
         update("--env-add=A=1");
         awaitReplacement(third);
         assertThat(inTask(worker, "agent", script).lines()).containsExactly("102400", "0 20 46", "1", "0");
-        assertThat(manager.docker("service", "update", "-d", "--label-add=io.skep.priviledged=true", "agent")
-                        .err())
-                .contains("did you mean io.skep.privileged?");
+        Shell.Result misspelled =
+                manager.docker("service", "update", "-d", "--label-add=io.skep.priviledged=true", "agent");
+        misspelled.expect();
+        assertThat(misspelled.err()).contains("has no effect; did you mean io.skep.privileged?");
     }
 
     private void update(String... flags) {

@@ -134,8 +134,8 @@ class UpgradeTest {
         Await.untilEquals(
                 "the managers know each other's feature level",
                 LabSwarm.SOON,
-                "{\"Level\":" + FeatureLevel.CURRENT,
-                () -> get(manager, "/skep/features").split("[,}]", 2)[0]);
+                "{\"Level\":" + FeatureLevel.CURRENT + ",\"AllDeployments\":true}",
+                () -> get(manager, "/skep/features"));
     }
 
     private List<String> containers(String service) {

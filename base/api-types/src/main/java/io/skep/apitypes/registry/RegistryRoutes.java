@@ -12,7 +12,10 @@ public final class RegistryRoutes {
     public static final ApiRoute<None, None, RegistryOverview> STATUS =
             ApiRoute.of("GET", "/skep/registry").returns(RegistryOverview.class);
 
-    /** Changes the settings, or removes one image. */
+    /**
+     * Changes the settings, or removes one image. An operator may only use {@code Remove}; other changes need the admin
+     * role.
+     */
     public static final ApiRoute<None, RegistryChange, None> CHANGE =
             ApiRoute.of("POST", "/skep/registry").takes(RegistryChange.class);
 

@@ -19,7 +19,8 @@ public final class DeploymentRoutes {
      * <p>A safe update needs the operator role for the stack, and is limited to 200 services and 4 MiB of old and new
      * specs. A plain deployment is limited to between 4 and 16 MiB, by the leader's heap, and without a {@code Key}
      * needs the role only for the services that it changes. Managers of 0.4.0 limit it to 1,000 services and 4 MiB, and
-     * require the role for the stack.
+     * require the role for the stack. Beyond these limits, {@code skep stack deploy} makes a plain deployment's changes
+     * itself.
      */
     public static final ApiRoute<None, DeploymentRequest, StackDeployment> START = ApiRoute.of(
                     "POST", "/skep/stacks/{name}/updates")

@@ -613,7 +613,8 @@ final class HostConfigTest {
                                         .build(),
                                 "sh",
                                 "-c",
-                                "b() { b | b & }; echo lit; b 2>/dev/null; sleep 100000"),
+                                // The first process forks only once: a shell exits with 2 if its own fork fails.
+                                "b() { b | b & }; b 2>/dev/null & echo lit; exec sleep 100000"),
                         "");
         bomb.start();
         TestEngine.awaitLine(bomb, "lit");

@@ -1,5 +1,6 @@
 package io.skep.http;
 
+import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.ErrorResponse;
 import io.skep.apitypes.RouteCall;
 import io.skep.common.JsonView;
@@ -79,14 +80,20 @@ public class ApiClient implements AutoCloseable {
 
     /** Returns null if the object does not exist, or if an older daemon lacks the endpoint. */
     public <R> @Nullable R find(RouteCall<?, ?, R> call) throws IOException {
-        JsonView found = sendUnlessMissing(ApiRequest.of(call));
-        return found == null ? null : call.route().response().read(found);
+        try {
+            return call(call);
+        } catch (ApiStatusException e) {
+            if (e.status() != 404 && e.code() != ErrorCode.UNKNOWN_ROUTE) {
+                throw e;
+            }
+            return null;
+        }
     }
 
     /** Returns a response whose fields are all empty where {@link #find(RouteCall)} returns null. */
     public <R> R findOrEmpty(RouteCall<?, ?, R> call) throws IOException {
         R found = find(call);
-        return found == null ? call.route().response().read(JsonView.EMPTY) : found;
+        return found != null ? found : call.route().response().read(JsonView.EMPTY);
     }
 
     /** Returns an object, or an empty view if it does not exist. */

@@ -29,8 +29,11 @@ public final class FeatureLevel {
     /** The observed reachability of tasks, and the identity of a stack's data. */
     public static final int OBSERVED_APPS = 6;
 
+    /** Registered activities on data, and host paths that are copied and moved like volumes. */
+    public static final int DATA_ACTIVITIES = 7;
+
     /** The level of this release. */
-    public static final int CURRENT = OBSERVED_APPS;
+    public static final int CURRENT = DATA_ACTIVITIES;
 
     private FeatureLevel() {}
 

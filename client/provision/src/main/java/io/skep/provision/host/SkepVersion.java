@@ -30,7 +30,10 @@ public record SkepVersion(String number, String build) {
         if (number.startsWith("0.2.")) {
             return level <= 4;
         }
-        return !number.startsWith("0.3.") || level <= 5;
+        if (number.startsWith("0.3.")) {
+            return level <= 5;
+        }
+        return !number.startsWith("0.4.") || level <= 6;
     }
 
     /** Returns the version for a message, with the build time if nothing else distinguishes it from the other. */

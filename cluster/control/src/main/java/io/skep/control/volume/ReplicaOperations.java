@@ -117,7 +117,7 @@ final class ReplicaOperations {
                 return;
             }
             pair.setPrimaryError(report.getError()).setSizeBytes(Math.max(pair.getSizeBytes(), seen.getSizeBytes()));
-            if (seen.getEvent() == ReplicaReport.Event.ALONE || seen.getEvent() == ReplicaReport.Event.SYNCING) {
+            if (showsReturn(Replicas.pair(before), seen)) {
                 pair.clearPrimaryUnavailable();
             }
         });
@@ -127,6 +127,16 @@ final class ReplicaOperations {
             transaction.put(Kind.VOLUME, stored);
         }
         return next != null;
+    }
+
+    /** A request from before the primary gave the volume up must not end its failover. */
+    private static boolean showsReturn(ReplicaPair pair, ReplicaReport seen) {
+        return (seen.getEvent() == ReplicaReport.Event.ALONE || seen.getEvent() == ReplicaReport.Event.SYNCING)
+                && (seen.getEpoch() == pair.getEpoch() || mayWriteAlone(pair));
+    }
+
+    private static boolean mayWriteAlone(ReplicaPair pair) {
+        return !pair.getPrimaryOutdated() && pair.getState() != State.PROMOTING && pair.getState() != State.RECOVERING;
     }
 
     /** Returns null if the event is refused. */
@@ -159,7 +169,7 @@ final class ReplicaOperations {
     /** Decides whether the primary may write alone. The epoch does not matter: it only ever costs protection. */
     private static @Nullable VolumeRecord permit(VolumeRecord volume, ReplicaReport seen, Instant now) {
         ReplicaPair pair = Replicas.pair(volume);
-        if (pair.getPrimaryOutdated() || pair.getState() == State.PROMOTING || pair.getState() == State.RECOVERING) {
+        if (!mayWriteAlone(pair)) {
             return null;
         } else if (pair.getState() == State.REVERTING) {
             return volume;

@@ -54,6 +54,17 @@ final class ReplicaReportsTest {
         assertRoles("a " + request + " b");
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"ALONE", "SYNCING"})
+    void onlyACurrentRequestShowsThatThePrimaryIsBack(Event request) {
+        VolumeOperation earlier = nodes.operation("data", Role.PRIMARY);
+        report("data", Role.PRIMARY, Event.UNAVAILABLE);
+        nodes.report(earlier, request, "");
+        assertRoles("a PROMOTING b");
+        report("data", Role.PRIMARY, request);
+        assertRoles("a IN_SYNC b");
+    }
+
     @Test
     void aFailoverWaitsUntilEachVolumeIsFencedInThisAttempt() {
         setPrimaryNode(DOWN);

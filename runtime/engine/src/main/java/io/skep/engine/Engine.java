@@ -34,6 +34,7 @@ import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.log.TaskLogs;
 import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.ImagePruneReport;
 import io.skep.engine.runtime.AppArmor;
 import io.skep.engine.runtime.CgroupParent;
 import io.skep.engine.runtime.HostFeatures;
@@ -51,6 +52,7 @@ import io.skep.engine.volume.WriterFences;
 import io.skep.engine.workspace.BuildWorkspace;
 import io.skep.engine.workspace.CacheDirectories;
 import io.skep.engine.workspace.LayerCache;
+import io.skep.image.ImageFilter;
 import io.skep.image.ImagePeers;
 import io.skep.image.ImageSource;
 import io.skep.image.ImageStore;
@@ -73,6 +75,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -148,6 +151,7 @@ public final class Engine implements AutoCloseable {
     private volatile @Nullable Connections connections;
     private volatile Runtimes runtimes;
     private volatile ImagePeers peers = ImagePeers.NONE;
+    private volatile ServiceImages.Source serviceImages = () -> ServiceImages.NONE;
     private final HostFeatures host = HostFeatures.probe();
     private volatile VersionResponse version = VersionResponse.getDefaultInstance();
     private volatile Optional<String> runtimeWarning = Optional.empty();
@@ -514,15 +518,34 @@ public final class Engine implements AutoCloseable {
                 .toList();
     }
 
+    /** Sets who tells prunes and the disk collector which images the swarm needs. */
+    public void useServiceImages(ServiceImages.Source source) {
+        serviceImages = source;
+    }
+
+    /** Prunes images, except those that a service or its rollback may need and no registry has. */
+    public ImagePruneReport pruneImages(ImageFilter filter) {
+        UnusedImages unused = started().unusedImages();
+        try {
+            ServiceImages swarm = serviceImages.get();
+            return unused.prune(filter, swarm.needed(), swarm.registryAuths());
+        } catch (ServiceImages.UnsupportedQueryException e) {
+            return unused.prune(filter, List.of(), Map.of());
+        } catch (IOException e) {
+            LOG.warn("prune: keeping all images that no registry has, because {}", e.getMessage());
+            return unused.prune(filter, null, Map.of());
+        }
+    }
+
     /** Starts freeing disk space in the background, once the engine has started. Called at most once. */
-    public void collectGarbage(ServiceImages.Source services) {
+    public void collectGarbage() {
         var _ = started.thenAcceptAsync(
                 now -> new DiskCollector(
                                 new EngineGarbage(
                                         now.unusedImages(),
                                         now.imageUses(),
                                         now.containers()::imageUsers,
-                                        services,
+                                        serviceImages,
                                         layerCache(),
                                         cacheDirectories,
                                         now.context().taskLogs(),

@@ -202,14 +202,16 @@ public final class ImageRemoval {
     }
 
     /** Removes the images that no container uses. Unless the filter says otherwise, only dangling ones. */
-    public ImagePruneReport prune(ImageFilter filter) {
+    ImagePruneReport prune(ImageFilter filter, Predicate<ResolvedImage> spared) {
         boolean onlyDangling = filter.dangling().orElse(true);
         Predicate<ResolvedImage> selected =
                 queries.predicate(filter.withDangling(onlyDangling ? Optional.of(true) : Optional.empty()));
         ImagePruneReport.Builder report = ImagePruneReport.newBuilder();
         long bytesBefore = queries.layerBytes();
         for (ResolvedImage image : store.all()) {
-            if (Variant.usersOf(image.variants(), users.users()).isEmpty() && selected.test(image)) {
+            if (Variant.usersOf(image.variants(), users.users()).isEmpty()
+                    && selected.test(image)
+                    && !spared.test(image)) {
                 try {
                     report.addAllImagesDeleted(remove(image.id(), true));
                 } catch (EngineException e) {

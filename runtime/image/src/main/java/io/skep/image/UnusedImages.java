@@ -1,5 +1,6 @@
 package io.skep.image;
 
+import io.skep.engine.record.ImagePruneReport;
 import io.skep.image.ImageStore.NameRecord;
 import io.skep.image.ImageStore.ResolvedImage;
 import io.skep.image.ImageStore.Variant;
@@ -17,10 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds and removes the images that no container uses and that can be pulled again. Thread-safe. */
+/** Finds and removes the images that no container uses, and knows which can be pulled again. Thread-safe. */
 public final class UnusedImages {
     private static final Logger LOG = LoggerFactory.getLogger(UnusedImages.class);
 
@@ -50,15 +53,12 @@ public final class UnusedImages {
      * @param kept references of images to leave out
      */
     public List<UnusedImage> list(Collection<String> kept) {
-        Set<String> keptIds = new HashSet<>();
-        for (String reference : kept) {
-            store.search(reference).ifPresent(image -> image.variants().forEach(each -> keptIds.add(each.id())));
-        }
+        Predicate<ResolvedImage> isKept = referencedBy(kept);
         List<ImageUsers.User> containers = users.users();
         return store.all().stream()
                 .filter(image -> !image.digests().isEmpty()
                         && Variant.usersOf(image.variants(), containers).isEmpty()
-                        && image.variants().stream().noneMatch(each -> keptIds.contains(each.id())))
+                        && !isKept.test(image))
                 .map(image -> new UnusedImage(
                         image.id(),
                         (image.tags().isEmpty() ? image.digests() : image.tags()).getFirst(),
@@ -67,6 +67,34 @@ public final class UnusedImages {
                                 .max(Comparator.naturalOrder())
                                 .orElseThrow()))
                 .toList();
+    }
+
+    private Predicate<ResolvedImage> referencedBy(Collection<String> references) {
+        Set<String> ids = new HashSet<>();
+        for (String reference : references) {
+            store.search(reference).ifPresent(image -> image.variants().forEach(each -> ids.add(each.id())));
+        }
+        return image -> image.variants().stream().anyMatch(each -> ids.contains(each.id()));
+    }
+
+    /**
+     * Prunes as Docker does, but spares the needed images that cannot be pulled again.
+     *
+     * @param needed references of images; null if any image may be needed
+     */
+    public ImagePruneReport prune(
+            ImageFilter filter, @Nullable Collection<String> needed, Map<String, String> registryAuths) {
+        Predicate<ResolvedImage> isNeeded = needed == null ? _ -> true : referencedBy(needed);
+        Map<String, RegistryCredentials> credentials = credentials(registryAuths);
+        return removal.prune(filter, image -> {
+            try {
+                // Without a digest it has never been in a registry, so none is asked.
+                return isNeeded.test(image) && (image.digests().isEmpty() || !isPullable(image, credentials));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return true;
+            }
+        });
     }
 
     /**

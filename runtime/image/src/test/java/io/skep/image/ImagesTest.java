@@ -539,7 +539,7 @@ final class ImagesTest {
         assertThat(images.queries().list(dangling, false, false))
                 .extracting(ImageSummary::getId)
                 .containsExactly(one.id());
-        assertThat(images.removal().prune(ImageFilter.NONE).getImagesDeletedList())
+        assertThat(images.removal().prune(ImageFilter.NONE, _ -> false).getImagesDeletedList())
                 .extracting(ImageDeletion::getDeleted)
                 .contains(one.id());
         assertThat(images.queries().list(dangling, false, false)).isEmpty();

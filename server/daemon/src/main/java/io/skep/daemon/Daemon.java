@@ -215,17 +215,16 @@ final class Daemon {
         schedule(GossipMonitor.PERIOD, new GossipMonitor(node, engine)::check);
         if (engine != null && tasks != null) {
             schedule(ReadinessProbe.PERIOD, new ReadinessMonitor(engine, tasks)::check);
-        }
-        if (engine != null
-                && tasks != null
-                && configuration.engine().diskGc().orElseGet(dataDirectory::collectsGarbageByDefault)) {
-            engine.collectGarbage(() -> {
+            engine.useServiceImages(() -> {
                 SwarmNode.Status swarm = node.status();
                 return swarm.state() == SwarmNode.LocalState.INACTIVE
                                 && swarm.error().isEmpty()
                         ? ServiceImages.NONE
                         : tasks.serviceImages();
             });
+            if (configuration.engine().diskGc().orElseGet(dataDirectory::collectsGarbageByDefault)) {
+                engine.collectGarbage();
+            }
         }
         if (configuration.tls().mode() == TlsMode.MUTUAL) {
             schedule(DockerApiMonitor.PERIOD, new DockerApiMonitor(node, this::apiCertificates, conditions)::check);

@@ -43,11 +43,9 @@ final class ServiceImageQuery {
                             .getImagesList(),
                     registryAuths);
         } catch (StatusRuntimeException e) {
-            throw new IOException(
-                    e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
-                            ? "the manager runs Docker Engine or an earlier release of Skep"
-                            : "no manager with a quorum is reachable",
-                    e);
+            throw e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
+                    ? new ServiceImages.UnsupportedQueryException(e)
+                    : new IOException("no manager with a quorum is reachable", e);
         } finally {
             connection.close();
         }

@@ -250,7 +250,7 @@ final class NodeSubcommands {
             name = "prune",
             description = {
                 "Delete the build cache of the connected node, and all images that no container there uses.",
-                "That includes images which no registry has."
+                "That includes images which no registry has, unless a service or its rollback needs them."
             },
             footer = "skep node prune --yes",
             mixinStandardHelpOptions = true)
@@ -268,7 +268,8 @@ final class NodeSubcommands {
         protected void run(ApiClient api) throws IOException {
             if (!yes) {
                 print("This deletes the build cache and all unused images of node "
-                        + api.get("/info").text("Name") + ", also those that no registry has.");
+                        + api.get("/info").text("Name")
+                        + ", also those that no registry has, unless a service needs them.");
                 Confirmation.require(terminal, "nothing was deleted");
             }
             long bytes = api.post("/images/prune" + ApiRequest.filters(Map.of("dangling", List.of("false"))), Map.of())

@@ -64,7 +64,7 @@ public final class StackApi extends ApiClient {
             return call(ClusterRoutes.FEATURES.at());
         } catch (ApiStatusException e) {
             if (isUnsupported(e)) {
-                return new ClusterFeatures(0, false);
+                return new ClusterFeatures(0);
             }
             throw e;
         }

@@ -107,10 +107,8 @@ public final class StackPlanner {
                         .map(volume -> volume.name())
                         .collect(Collectors.toSet()),
                 mounts.stream()
-                        .filter(mount ->
-                                mount.type() == UsedData.Type.BIND && mount.status() == UsedData.Status.CURRENT)
-                        .map(mount -> mount.source())
-                        .collect(Collectors.toSet()));
+                        .filter(mount -> mount.status() == UsedData.Status.CURRENT)
+                        .toList());
     }
 
     private static Set<String> pinnedByPolicy(VolumePolicyStatus policy) {

@@ -1,5 +1,6 @@
 package io.skep.compose.spec;
 
+import io.skep.apitypes.volume.UsedData;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
@@ -23,12 +24,12 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
      * The data that the deployed specs may not show.
      *
      * @param volumes the pinned volumes that a node has
-     * @param hostPaths those that the stack's mounts have last used
+     * @param mounts the data that the stack's mounts have last used
      */
-    public record Earlier(Set<String> volumes, Set<String> hostPaths) {}
+    public record Earlier(Set<String> volumes, List<UsedData.Mount> mounts) {}
 
     public DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<String> pinnedVolumes) {
-        this(specs, upgraded, pinnedVolumes, new Earlier(Set.of(), Set.of()));
+        this(specs, upgraded, pinnedVolumes, new Earlier(Set.of(), List.of()));
     }
     /** A new stack in a cluster of this release. */
     public static final DeployedStack NONE = new DeployedStack(Map.of(), true, Set.of());
@@ -79,6 +80,45 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
         return task(service).list("ContainerSpec", "Mounts");
     }
 
+    /** Returns a service's mount at a target: the deployed one, or else its last one if that data still exists. */
+    JsonView lastMount(String service, String target) {
+        return Stream.concat(
+                        mounts(service).stream()
+                                .filter(mount -> mount.text("Target").equals(target)),
+                        earlierData()
+                                .filter(mount -> mount.service().equals(service)
+                                        && MountLabels.normalized(mount.target())
+                                                .equals(MountLabels.normalized(target)))
+                                .map(DeployedStack::asSpec))
+                .findFirst()
+                .orElse(JsonView.EMPTY);
+    }
+
+    /** Returns the mounts of a volume: the deployed ones, or else the last ones. */
+    List<JsonView> lastMountsOf(String volume) {
+        List<JsonView> deployed =
+                mounts().filter(mount -> mount.text("Source").equals(volume)).toList();
+        return deployed.isEmpty()
+                ? earlierData()
+                        .filter(mount -> mount.source().equals(volume))
+                        .map(DeployedStack::asSpec)
+                        .toList()
+                : deployed;
+    }
+
+    private Stream<UsedData.Mount> earlierData() {
+        return earlier.mounts().stream()
+                .filter(mount ->
+                        mount.type() == UsedData.Type.BIND || earlier.volumes().contains(mount.source()));
+    }
+
+    private static JsonView asSpec(UsedData.Mount mount) {
+        return new JsonView(Map.of(
+                "Type", mount.type() == UsedData.Type.BIND ? "bind" : "volume",
+                "Source", mount.source(),
+                "VolumeOptions", Map.of("Subpath", mount.subpath())));
+    }
+
     /** Returns whether a volume has the data of a relative path. */
     boolean hasVolumeFor(String stack, String path) {
         return RelativeSources.withParents(path).stream()
@@ -99,7 +139,11 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
 
     /** Returns the host paths that the stack mounts, or has mounted last. */
     Stream<String> hostPaths() {
-        return Stream.concat(bindSources(mounts()), earlier.hostPaths().stream());
+        return Stream.concat(
+                bindSources(mounts()),
+                earlier.mounts().stream()
+                        .filter(mount -> mount.type() == UsedData.Type.BIND)
+                        .map(UsedData.Mount::source));
     }
 
     private static Stream<String> bindSources(Stream<JsonView> mounts) {

@@ -69,22 +69,32 @@ final class ShippedMounts {
                 .collect(Collectors.toSet());
         Map<String, ComposeNode> written = new LinkedHashMap<>();
         Set<String> sources = new HashSet<>();
+        Set<String> lastWritten = new HashSet<>(shippedVolumes);
         scope.project().services().forEach((key, service) -> {
             for (ComposeNode mount : service.get("volumes").items()) {
                 if (RelativeSources.isRelative(mount)) {
                     sources.add(source(mount));
                     if (!mount.get("read_only").flag() && keptForm(key, mount) == null && !copiesPerTask(key, mount)) {
                         written.putIfAbsent(source(mount), mount.get("source"));
+                        lastWritten.add(lastMount(key, mount).text("Source"));
                     }
                 }
             }
         });
         written.forEach((path, origin) -> {
-            // A deployed volume stays the root even if a parent directory is now mounted, or its data would be
-            // orphaned.
-            String root = withParents(path).stream()
-                    .filter(parent -> shippedVolumes.contains(name(parent)))
+            // The volume that has a path's data stays its root, whichever parent directories are mounted now. The
+            // second
+            // search finds it after its service was both removed and renamed.
+            List<String> parents = withParents(path).stream()
+                    .filter(parent -> !isPlainVolume(parent))
+                    .toList();
+            String root = parents.stream()
+                    .filter(parent -> lastWritten.contains(name(parent)))
                     .findFirst()
+                    .or(() -> parents.stream()
+                            .filter(parent ->
+                                    !scope.deployed().lastMountsOf(name(parent)).isEmpty())
+                            .findFirst())
                     .orElseGet(() -> withParents(path).reversed().stream()
                             .filter(written::containsKey)
                             .findFirst()
@@ -128,7 +138,7 @@ final class ShippedMounts {
         if (withParents(path).stream().anyMatch(overwrite::contains)) {
             return null;
         }
-        JsonView deployed = deployedMount(key, mount);
+        JsonView deployed = lastMount(key, mount);
         // "docker stack deploy" mounts the project's path instead of the volume that has the data.
         boolean hasLeftVolume = !scope.deployed().locatesBinds(scope.serviceName(key))
                 && scope.deployed().hasVolumeFor(scope.project().name(), path);
@@ -140,7 +150,11 @@ final class ShippedMounts {
         if (deployedConfigs.contains(name(path)) && fitsConfig(path)) {
             return Form.CONFIG;
         }
-        return plainVolumes.contains(name(path)) && !shippedVolumes.contains(name(path)) ? Form.PLAIN_VOLUME : null;
+        return isPlainVolume(path) ? Form.PLAIN_VOLUME : null;
+    }
+
+    private boolean isPlainVolume(String path) {
+        return plainVolumes.contains(name(path)) && !shippedVolumes.contains(name(path));
     }
 
     private boolean fitsConfig(String path) {
@@ -150,7 +164,7 @@ final class ShippedMounts {
 
     /** Scaling a deployed service up keeps its volume: empty copies would hide its data. */
     private boolean copiesPerTask(String key, ComposeNode mount) {
-        JsonView deployed = deployedMount(key, mount);
+        JsonView deployed = lastMount(key, mount);
         boolean pinned = withParents(source(mount)).stream().map(this::name).anyMatch(deployed.text("Source")::equals);
         return !pinned && (isGlobal(key) || replicas(key) > 1);
     }
@@ -170,7 +184,7 @@ final class ShippedMounts {
         } else {
             shipment = add(readOnly ? Kind.READ_ONLY : Kind.PER_TASK, path, mount.get("source"));
             mounts.add(mount(shipment, target, readOnly, fileSubpath(path)));
-            if (!readOnly && !hasCopies(deployedMount(key, mount))) {
+            if (!readOnly && !hasCopies(lastMount(key, mount))) {
                 scope.diagnostics()
                         .note(
                                 mount.get("source"),
@@ -276,12 +290,11 @@ final class ShippedMounts {
     private String fileSubpath(String path) {
         String name = RelativeSources.fileName(path);
         ProjectFiles.Kind kind = scope.project().files().kind(path);
+        List<JsonView> mounts = scope.deployed().lastMountsOf(name(path));
         boolean file = kind.isFile()
                 || (kind == ProjectFiles.Kind.MISSING
-                        && shippedVolumes.contains(name(path))
-                        && scope.deployed()
-                                .mounts()
-                                .filter(mount -> mount.text("Source").equals(name(path)))
+                        && !mounts.isEmpty()
+                        && mounts.stream()
                                 .allMatch(mount ->
                                         mount.text("VolumeOptions", "Subpath").equals(name)));
         return file ? name : "";
@@ -291,11 +304,9 @@ final class ShippedMounts {
         return withParents(path).stream().filter(roots::contains).findFirst().orElse(null);
     }
 
-    private JsonView deployedMount(String key, ComposeNode mount) {
-        return scope.deployed().mounts(scope.serviceName(key)).stream()
-                .filter(each -> each.text("Target").equals(mount.get("target").text()))
-                .findFirst()
-                .orElseGet(() -> JsonView.EMPTY);
+    private JsonView lastMount(String key, ComposeNode mount) {
+        return scope.deployed()
+                .lastMount(scope.serviceName(key), mount.get("target").text());
     }
 
     private ComposeNode service(String key) {

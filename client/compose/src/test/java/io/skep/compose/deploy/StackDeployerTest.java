@@ -251,7 +251,7 @@ class StackDeployerTest {
     @CsvSource(delimiter = '|', textBlock = LIMITS_OF_0_4)
     void aRejectionByCurrentManagersIsFinalWhateverItsText(int status, String message) throws Exception {
         plain("");
-        daemon.respond("/skep/features", "{Level: 6, AllDeployments: true}");
+        daemon.respond("/skep/features", "{Level: 7}");
         daemon.respondInTurn(SUBMIT, response(status, "{code: conflict, message: '" + message + "'}"));
 
         assertThatIOException().isThrownBy(() -> deploy(true)).withMessage(message);
@@ -274,7 +274,7 @@ class StackDeployerTest {
     @Test
     void theClientMakesTheChangesThatAreTooLargeForTheLeader() throws Exception {
         plain("");
-        daemon.respond("/skep/features", "{Level: 6, AllDeployments: true}");
+        daemon.respond("/skep/features", "{Level: 7}");
         daemon.respondInTurn(SUBMIT, response(400, "{code: too_large, message: any}"));
         daemon.respond("/services/create", "{ID: web}");
 
@@ -289,7 +289,7 @@ class StackDeployerTest {
             throws Exception {
         String record = Base64.getEncoder()
                 .encodeToString("{\"Services\": [{\"Name\": \"app_old\"}]}".getBytes(StandardCharsets.UTF_8));
-        daemon.respond("/skep/features", "{Level: 6, AllDeployments: true}");
+        daemon.respond("/skep/features", "{Level: 7}");
         daemon.respond(
                 "/configs",
                 "[{UpdatedAt: '2027-01-01T00:00:00Z', Spec: {Name: app_skep-rollback-1, Data: '" + record + "'}}]");

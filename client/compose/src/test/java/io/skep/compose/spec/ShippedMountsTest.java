@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.volume.UsedData;
 import io.skep.common.JsonView;
 import io.skep.common.files.ShippedFiles;
 import io.skep.compose.file.ComposeInput;
@@ -90,8 +91,59 @@ class ShippedMountsTest {
             a: {volumes: [./data/db:/db]}             | a: {volumes: [./data/db:/db, ./data:/d]}  | a /db rw WRITABLE ./data/db; a /d rw WRITABLE ./data; a /d/db rw WRITABLE ./data/db
             """)
     void dataStaysInItsVolumeWhenTheFileChanges(String before, String after, String expected) throws IOException {
-        assertThat(describe(convert(after, SHIP, deployed(before, RelativeBinds.SHIP))))
+        DeployedStack first = deployed(before, RelativeBinds.SHIP);
+        StackModel second = convert(after, SHIP, first);
+
+        assertThat(describe(second)).isEqualTo(expected);
+        assertThat(describe(convert(after, SHIP, removed(first.specs()))))
+                .as("removed before the change")
                 .isEqualTo(expected);
+        assertThat(describe(convert(after, SHIP, removed(specs(second)))))
+                .as("removed after the change")
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            SHIP | a: {volumes: [./data/db:/db]} | b: {volumes: [./data/db:/db, ./data:/d]} | b /db rw WRITABLE ./data/db; b /d rw WRITABLE ./data; b /d/db rw WRITABLE ./data/db
+            HOST | a: {volumes: [./data:/d]}     | a: {volumes: [./data:/d]}                | a /d rw
+            """)
+    void aRemovedStackReturnsToItsData(RelativeBinds binds, String before, String after, String expected)
+            throws IOException {
+        assertThat(describe(convert(after, SHIP, removed(deployed(before, binds).specs()))))
+                .isEqualTo(expected);
+    }
+
+    private static DeployedStack removed(Map<String, JsonView> specs) {
+        List<UsedData.Mount> mounts = new ArrayList<>();
+        specs.forEach((service, spec) -> spec.list("TaskTemplate", "ContainerSpec", "Mounts")
+                .forEach(mount -> mounts.add(used(
+                        service, mount.text("Target"), mount.text("Source"), mount.text("VolumeOptions", "Subpath")))));
+        Set<String> volumes =
+                Set.copyOf(mounts.stream().map(UsedData.Mount::source).toList());
+        return new DeployedStack(Map.of(), true, Set.of(), new DeployedStack.Earlier(volumes, mounts));
+    }
+
+    private static UsedData.Mount used(String service, String target, String source, String subpath) {
+        UsedData.Type type = source.startsWith("/") ? UsedData.Type.BIND : UsedData.Type.VOLUME;
+        return new UsedData.Mount(
+                "app",
+                service,
+                target,
+                0,
+                type,
+                source,
+                subpath,
+                "",
+                "oak",
+                "id",
+                UsedData.Status.CURRENT,
+                null,
+                false,
+                true,
+                false,
+                false,
+                false);
     }
 
     @Test
@@ -102,7 +154,7 @@ class ShippedMountsTest {
         Map<String, JsonView> dockers = specs(convert(
                 services, new BindOptions(RelativeBinds.HOST, Set.of()), new DeployedStack(Map.of(), false, Set.of())));
         DeployedStack.Earlier volume =
-                new DeployedStack.Earlier(Set.of(RelativeSources.objectName("app", "./data")), Set.of());
+                new DeployedStack.Earlier(Set.of(RelativeSources.objectName("app", "./data")), List.of());
 
         assertThat(describe(convert(services, SHIP, new DeployedStack(dockers, true, Set.of(), volume))))
                 .isEqualTo("a /d rw WRITABLE ./data");
@@ -138,7 +190,10 @@ class ShippedMountsTest {
         assertThat(specs(StackConverter.convert(loaded, SHIP, deployed, diagnostics)))
                 .isEqualTo(onNodes);
         DeployedStack removed = new DeployedStack(
-                Map.of(), true, Set.of(), new DeployedStack.Earlier(Set.of(), Set.of(link + "/config")));
+                Map.of(),
+                true,
+                Set.of(),
+                new DeployedStack.Earlier(Set.of(), List.of(used("app_a", "/c", link + "/config", ""))));
         assertThat(specs(StackConverter.convert(loaded, SHIP, removed, diagnostics)))
                 .isEqualTo(onNodes);
         BindOptions overwrite = new BindOptions(RelativeBinds.SHIP, Set.of("./config"));

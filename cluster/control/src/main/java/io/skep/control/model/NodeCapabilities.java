@@ -54,14 +54,6 @@ public final class NodeCapabilities {
         return true;
     }
 
-    /** Returns whether a node runs 0.4, which has the same feature level as its successor. */
-    public static boolean isRelease04(Node node) {
-        return node.getDescription()
-                .getEngine()
-                .getLabelsOrDefault(SkepLabel.VERSION.key(), "")
-                .startsWith("0.4.");
-    }
-
     /** Returns whether a node runs the HTTPS proxy while that is on. */
     public static boolean runsProxy(Node node) {
         return isSkep(node)

@@ -13,7 +13,6 @@ import io.skep.store.Transaction;
 import io.skep.wire.Annotations;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
-import io.skep.wire.NodeRole;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
@@ -79,8 +78,7 @@ public final class DirectChanges {
 
     /** A leader of release 0.4 would count these entries as deployments, and drop real ones for them. */
     private static boolean useHistory(Transaction transaction) {
-        return transaction.state().nodes().values().stream()
-                        .noneMatch(node -> node.getRole() == NodeRole.MANAGER && NodeCapabilities.isRelease04(node))
+        return NodeCapabilities.managersSupport(transaction.state(), FeatureLevel.DATA_ACTIVITIES)
                 && NodeCapabilities.useLevel(transaction, FeatureLevel.OBSERVED_APPS);
     }
 

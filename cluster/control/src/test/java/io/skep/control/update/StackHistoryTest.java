@@ -394,9 +394,7 @@ final class StackHistoryTest {
 
     @Test
     void directChangesAreNotRecordedBesideAManagerOf04() {
-        cluster.node(
-                "b",
-                node -> node.getDescriptionBuilder().getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "0.4.0"));
+        cluster.node("b", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
         edit(db("a", "app:2"));
         assertThat(numbers()).containsExactly(1L);
     }

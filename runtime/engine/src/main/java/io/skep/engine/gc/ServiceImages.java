@@ -19,6 +19,13 @@ public record ServiceImages(List<String> needed, Map<String, String> registryAut
         registryAuths = Map.copyOf(registryAuths);
     }
 
+    /** The swarm's managers cannot tell which images are needed. */
+    public static final class UnsupportedQueryException extends IOException {
+        public UnsupportedQueryException(Throwable cause) {
+            super("the manager runs Docker Engine or an earlier release of Skep", cause);
+        }
+    }
+
     /** Queries the swarm. */
     @FunctionalInterface
     public interface Source {

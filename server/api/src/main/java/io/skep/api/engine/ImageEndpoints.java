@@ -247,7 +247,7 @@ public final class ImageEndpoints {
 
     private Reply prune(Call call) {
         return Reply.json(RecordJson.object(
-                images().removal().prune(filter(call.filters("dangling", "label", "label!", "until")))));
+                engineProvider.engine().pruneImages(filter(call.filters("dangling", "label", "label!", "until")))));
     }
 
     private Reply commit(Call call) throws InterruptedException {

@@ -38,8 +38,6 @@ public final class FeatureEndpoints {
                 .toList();
         int lowest = others.stream().mapToInt(NodeCapabilities::featureLevel).reduce(FeatureLevel.CURRENT, Math::min);
         // No manager can run below the level in use, whatever it last reported.
-        int level = Math.max(lowest, FeatureLevel.inUse(state));
-        return new ClusterFeatures(
-                level, level >= FeatureLevel.OBSERVED_APPS && others.stream().noneMatch(NodeCapabilities::isRelease04));
+        return new ClusterFeatures(Math.max(lowest, FeatureLevel.inUse(state)));
     }
 }

@@ -285,10 +285,10 @@ class FileTreeEndpointsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            WORKER | 0.2.0 | 4 | {"Level":6,"AllDeployments":true}
+            WORKER | 0.2.0 | 4 | {"Level":7}
             MANAGER | 0.2.0 | 4 | {"Level":4}
             MANAGER | 0.4.0 | 6 | {"Level":6}
-            MANAGER | 0.5.0 | 6 | {"Level":6,"AllDeployments":true}
+            MANAGER | 0.5.0 | 7 | {"Level":7}
             """)
     void featuresAreThoseOfTheOldestManager(NodeRole role, String version, int level, String expected) {
         Node.Builder other = Node.newBuilder().setId("other");

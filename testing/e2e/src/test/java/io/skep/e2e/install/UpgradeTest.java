@@ -134,7 +134,7 @@ class UpgradeTest {
         Await.untilEquals(
                 "the managers know each other's feature level",
                 LabSwarm.SOON,
-                "{\"Level\":" + FeatureLevel.CURRENT + ",\"AllDeployments\":true}",
+                "{\"Level\":" + FeatureLevel.CURRENT + "}",
                 () -> get(manager, "/skep/features"));
     }
 

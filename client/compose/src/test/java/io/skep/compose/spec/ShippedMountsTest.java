@@ -125,7 +125,7 @@ class ShippedMountsTest {
     }
 
     private static UsedData.Mount used(String service, String target, String source, String subpath) {
-        UsedData.Type type = source.startsWith("/") ? UsedData.Type.BIND : UsedData.Type.VOLUME;
+        UsedData.Type type = source.startsWith("app_") ? UsedData.Type.VOLUME : UsedData.Type.BIND;
         return new UsedData.Mount(
                 "app",
                 service,

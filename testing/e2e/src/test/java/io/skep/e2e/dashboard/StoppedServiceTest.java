@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Stops and starts a service with {@code skep} and in the dashboard. */
 class StoppedServiceTest {
     @Test
-    void staysStoppedThroughAPowerLoss() throws Exception {
+    void staysStoppedThroughAPruneAndAPowerLoss() throws Exception {
         try (Lab lab = new Lab("stop")) {
             LabSwarm swarm = new LabSwarm(lab);
             LabHost manager = lab.add(1);
@@ -36,6 +36,13 @@ class StoppedServiceTest {
             swarm.awaitRunning(manager, "web", 1);
 
             assertThat(manager.skep("stop", "web").expect()).contains("web: stopped");
+            manager.docker("import", lab.image().toString(), "unused:1").expect();
+            manager.docker("system", "prune", "--all", "--force").expect();
+            assertThat(manager.docker("images", "--format={{.Repository}}:{{.Tag}}")
+                            .lines())
+                    .as("no registry has the service's image")
+                    .containsExactly("bb:1");
+
             manager.powerOff();
             manager.powerOn();
             manager.restart();

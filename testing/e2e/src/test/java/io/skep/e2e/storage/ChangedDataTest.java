@@ -133,6 +133,17 @@ class ChangedDataTest {
     }
 
     @Test
+    void aDirectoryInsideAnotherKeepsItsDataThroughARemoval() throws IOException {
+        deployWithRows(write("nest", "db", "./files/db:/data"), "nest_db");
+        Path file = write("nest", "db", "./files/db:/data, ./files:/all");
+        stack("deploy", file).expect();
+        manager.skep("stack", "rm", "nest").expect();
+
+        assertThat(stack("deploy", file).err()).doesNotContain("warning");
+        assertThat(rows("nest_db")).isEqualTo("rows");
+    }
+
+    @Test
     void aCommitWaitsUntilTheDataIsCarriedOverOrGivenUp() throws IOException {
         Path repository = commit("one:/data");
         manager.skep("stack", "follow", "blog", "file://" + repository).expect();

@@ -37,6 +37,7 @@ public record FileStatus(
 
     static final int BYTES = 256;
     static final int BASIC_STATS = 0x7ff;
+    private static final int BIRTH_TIME = 0x800;
     private static final int AT_FDCWD = -100;
     static final int AT_SYMLINK_NOFOLLOW = 0x100;
     private static final int AT_EMPTY_PATH = 0x1000;
@@ -68,6 +69,19 @@ public record FileStatus(
      */
     public static @Nullable FileStatus find(int directory, String name) throws LinuxException {
         return find(directory, name, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH);
+    }
+
+    /** Returns when an open file was created, or 0 if its file system does not tell. */
+    public static long birthNanos(int descriptor) throws LinuxException {
+        try (NativeCall call = new NativeCall()) {
+            MemorySegment status = call.allocate(BYTES);
+            call.check(
+                    call.call(STATX, descriptor, call.pointer(""), AT_EMPTY_PATH, BIRTH_TIME, status.address()),
+                    "fstat");
+            return (number(status, 0) & BIRTH_TIME) == 0
+                    ? 0
+                    : status.get(ValueLayout.JAVA_LONG, 80) * 1_000_000_000 + number(status, 88);
+        }
     }
 
     public boolean isDirectory() {

@@ -28,6 +28,8 @@ public enum WaitingReason {
     BIND_SOURCE(false),
     /** The node with its unpinned data cannot run it. */
     DATA_NODE(false),
+    /** A host path lacks the disk or the files that it had. */
+    HOST_PATH_DATA(false),
     /** The node of its pinned or replicated volume cannot run it. */
     VOLUME_NODE(false),
     /** Its volumes are pinned to different nodes. */

@@ -206,6 +206,7 @@ public final class AssignmentSet {
                 && one.hasOneOff() == other.hasOneOff()
                 && one.hasIsolation() == other.hasIsolation()
                 && one.getIsolation().equals(other.getIsolation())
+                && one.getWatchedPathsList().equals(other.getWatchedPathsList())
                 && one.getId().equals(other.getId())
                 && one.getServiceId().equals(other.getServiceId())
                 && one.getNodeId().equals(other.getNodeId())

@@ -190,8 +190,12 @@ public final class HostMounts {
 
     /** Returns the mount that a path lies in. */
     public static MountInfo containing(Path path) throws IOException {
+        return containing(all(), path);
+    }
+
+    public static MountInfo containing(List<MountInfo> mounts, Path path) {
         MountInfo found = new MountInfo(Path.of("/"), false, false, "", "", "", false, "");
-        for (MountInfo each : all()) {
+        for (MountInfo each : mounts) {
             if (path.startsWith(each.target())
                     && each.target().getNameCount() >= found.target().getNameCount()) {
                 found = each;

@@ -4,6 +4,7 @@ import io.skep.common.EngineException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -29,5 +30,22 @@ public record HostPath(boolean exists, boolean shared) {
             shared.set(SharedMountGuard.OF_HOST.isShared(Path.of(path)));
         });
         return new HostPath(exists.get(), shared.get());
+    }
+
+    /** Resolves the symbolic links in a path, including dangling ones. */
+    public static Path resolve(Path path) throws IOException {
+        return SharedMountGuard.resolve(path, List.of());
+    }
+
+    /** Returns whether a file system type is a network, cluster or FUSE one. */
+    public static boolean isSharedType(String type) {
+        return DeclaredMount.isSharedType(type);
+    }
+
+    /** Returns the mount points in the host's fstab and mount units. */
+    public static List<Path> declaredMountPoints() throws IOException {
+        return DeclaredMount.all(Path.of("/etc")).stream()
+                .map(DeclaredMount::target)
+                .toList();
     }
 }

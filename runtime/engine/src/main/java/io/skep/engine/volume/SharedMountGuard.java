@@ -92,7 +92,7 @@ final class SharedMountGuard {
      *
      * @param points mount points that are not accessed while mounted, so that a hung server blocks only its own users
      */
-    private static Path resolve(Path path, List<Path> points) throws IOException {
+    static Path resolve(Path path, List<Path> points) throws IOException {
         Path rest = path;
         Path real = Path.of("/");
         int links = 0;

@@ -1,0 +1,150 @@
+package io.skep.task;
+
+import io.skep.common.ShellWords;
+import io.skep.task.HostPathReader.Found;
+import io.skep.wire.HostPathState;
+import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeSurvey;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a host path still holds the data that the cluster remembers. It runs before a task, a backup, a copy
+ * and a move.
+ *
+ * <p>The same directory passes even if it has been emptied, as an inbox is. Another directory passes if it has files,
+ * as a copy on a new disk does, or if there were none to lose. The bare mount point of a missing disk does not pass.
+ */
+public final class HostPathCheck {
+    /** The reads that have not returned, so that retries on a dead mount block no further threads. */
+    private static final Map<String, StorageProbe<Found>> BLOCKED = new ConcurrentHashMap<>();
+
+    /** One slow path must not keep a node from answering for the others. */
+    private static final Duration SURVEY_WAIT = Duration.ofSeconds(1);
+
+    private HostPathCheck() {}
+
+    /** Checks the host path of a claim, if it has one, before it is read. */
+    static void require(VolumeClaim claim) throws IOException, InterruptedException {
+        if (claim.hasExpectedPath()) {
+            require(claim.getExpectedPath());
+        }
+    }
+
+    /** Returns what is at a path, unless that is not the expected data. */
+    static Found require(HostPathState expected) throws IOException, InterruptedException {
+        Found found = read(expected.getPath());
+        String disk = missingDisk(expected, found);
+        fail(expected, disk == null ? missingFiles(expected, found) : disk);
+        return found;
+    }
+
+    /** Checks the host path of a claim, if it has one, before its content is replaced. */
+    static void requireMounted(VolumeClaim claim) throws IOException, InterruptedException {
+        if (claim.hasExpectedPath()) {
+            fail(claim.getExpectedPath(), missingDisk(claim.getExpectedPath(), read(claim.getHostPath())));
+        }
+    }
+
+    private static void fail(HostPathState expected, @Nullable String problem) throws IOException {
+        if (problem != null) {
+            throw new IOException("host path " + expected.getPath() + " " + problem
+                    + ", or continue without its data with \"skep volume release "
+                    + ShellWords.quote(expected.getPath()) + "\"");
+        }
+    }
+
+    /** Answers a manager that asks whether this node has files at a path. A path that cannot be read has none. */
+    public static VolumeSurvey.Path survey(String path) throws InterruptedException {
+        VolumeSurvey.Path.Builder answer =
+                VolumeSurvey.Path.newBuilder().setPath(path).setHasFiles(false);
+        StorageProbe<Found> probe = probe(path);
+        probe.await(SURVEY_WAIT);
+        try {
+            if (!probe.isDone() && !probe.isOverdue()) {
+                return answer.clearHasFiles().build();
+            }
+            Found found = probe.get();
+            return answer.setExists(found.exists())
+                    .setHasFiles(
+                            found.state().getHasFiles() && found.unmounted().isEmpty())
+                    .build();
+        } catch (IOException _) {
+            return answer.build();
+        }
+    }
+
+    private static StorageProbe<Found> probe(String path) throws InterruptedException {
+        BLOCKED.values().removeIf(StorageProbe::isDone);
+        StorageProbe<Found> probe = BLOCKED.get(path);
+        if (probe == null) {
+            probe = StorageProbe.start(() -> HostPathReader.read(path));
+            if (!probe.isDone()) {
+                BLOCKED.put(path, probe);
+            }
+        }
+        return probe;
+    }
+
+    static Found read(String path) throws IOException, InterruptedException {
+        try {
+            return probe(path).get();
+        } catch (IOException e) {
+            throw new IOException(
+                    "failed to read host path " + path + ": " + e.getMessage()
+                            + "; check its disk or server, and mount it again",
+                    e);
+        }
+    }
+
+    private static @Nullable String missingDisk(HostPathState expected, Found found) {
+        HostPathState now = found.state();
+        String before = expected.getMountPoint();
+        if (before.isEmpty()) {
+            // Nothing is remembered of this node, but the host's configuration tells.
+            return found.unmounted().isEmpty() || now.getHasFiles() ? null : notMounted(found.unmounted());
+        } else if (!now.getHasFiles() && isUnmounted(expected.getInnerMountPoint(), found)) {
+            return notMounted(expected.getInnerMountPoint());
+        }
+        boolean bare = isUnmounted(before, found) && Path.of(before).startsWith(now.getMountPoint());
+        return bare && !(found.unmounted().isEmpty() && isCopy(expected, found)) ? notMounted(before) : null;
+    }
+
+    private static boolean isUnmounted(String mountPoint, Found found) {
+        return !mountPoint.isEmpty() && !found.mountPoints().contains(Path.of(mountPoint));
+    }
+
+    private static String notMounted(String mountPoint) {
+        return "needs the file system at " + mountPoint + ", which is not mounted; mount it";
+    }
+
+    /** Names come and go, so half of them are enough. */
+    private static boolean isCopy(HostPathState expected, Found found) {
+        long kept = expected.getNameHashesList().stream()
+                .filter(found.names()::contains)
+                .count();
+        return found.state().getHasFiles()
+                && (found.names().isEmpty() || (kept > 0 && kept * 2 >= expected.getNameHashesCount()));
+    }
+
+    private static @Nullable String missingFiles(HostPathState expected, Found found) {
+        if (!expected.getHasFiles()
+                || expected.getTemporary()
+                || found.state().getHasFiles()
+                || isSameDirectory(expected, found.state())) {
+            return null;
+        }
+        return "had files, and " + (found.exists() ? "is now another, empty directory" : "is missing")
+                + "; check that its disk is mounted, put the files back";
+    }
+
+    static boolean isSameDirectory(HostPathState one, HostPathState other) {
+        return one.getMountPoint().equals(other.getMountPoint())
+                && one.getFileSystem().equals(other.getFileSystem())
+                && one.getDirectoryId().equals(other.getDirectoryId());
+    }
+}

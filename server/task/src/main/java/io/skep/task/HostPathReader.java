@@ -1,0 +1,168 @@
+package io.skep.task;
+
+import io.skep.engine.file.HostMounts;
+import io.skep.engine.file.HostMounts.MountInfo;
+import io.skep.engine.volume.HostPath;
+import io.skep.linux.FileStatus;
+import io.skep.linux.FileSystemStatus;
+import io.skep.linux.LinuxFiles;
+import io.skep.wire.HostPathState;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the state of a host path. Each method may block on its file system; see {@link StorageProbe}. */
+final class HostPathReader {
+    private static final int DIRECTORIES_MAX = 256;
+    private static final int NAMES_READ_MAX = 2000;
+    private static final int NAMES_KEPT_MAX = 8;
+    private static final String LOST_AND_FOUND = "lost+found";
+
+    /** Others, such as FAT and FUSE, number their inodes again at each mount. */
+    private static final Set<String> LASTING_INODES = Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "f2fs", "zfs");
+
+    /** Others, such as XFS, derive their ID from the device number. */
+    private static final Set<String> LASTING_ID = Set.of("ext2", "ext3", "ext4", "btrfs");
+
+    private HostPathReader() {}
+
+    /**
+     * What is at a host path now.
+     *
+     * @param state for a missing path, with the file system on which it would be created
+     * @param names hashes of its entries' names, unless there are too many to read
+     * @param mountPoints all those of the host
+     * @param unmounted a mount point around the path that the host declares and has not mounted, or empty
+     */
+    record Found(boolean exists, HostPathState state, List<Integer> names, List<Path> mountPoints, String unmounted) {}
+
+    static Found read(String path) throws IOException {
+        HostPathState.Builder state = HostPathState.newBuilder().setPath(path);
+        Path real = HostPath.resolve(Path.of(path));
+        boolean exists = !Files.notExists(real);
+        // Before the mount table is read, because it triggers an automount.
+        Path file = exists ? firstFile(real) : null;
+        List<MountInfo> mounts = HostMounts.all();
+        MountInfo mount = HostMounts.containing(mounts, real);
+        state.setMountPoint(mount.target().toString())
+                .setShared(HostPath.isSharedType(mount.type()))
+                .setTemporary(Set.of("tmpfs", "ramfs").contains(mount.type())
+                        || mount.source().startsWith("/dev/zram")
+                        || (real.startsWith("/tmp") && Path.of("/tmp").startsWith(mount.target())));
+        if (exists) {
+            identify(state, real, mount);
+        }
+        List<Integer> names = List.of();
+        if (file != null) {
+            names = file.equals(real) ? List.of() : nameHashes(real);
+            state.setHasFiles(true).addAllNameHashes(names.subList(0, Math.min(names.size(), NAMES_KEPT_MAX)));
+            Path inner = HostMounts.containing(mounts, file).target();
+            state.setInnerMountPoint(inner.equals(mount.target()) ? "" : inner.toString());
+        }
+        List<Path> points = mounts.stream().map(MountInfo::target).toList();
+        String unmounted = HostPath.declaredMountPoints().stream()
+                .filter(point -> real.startsWith(point)
+                        && point.getNameCount() > mount.target().getNameCount())
+                .map(Path::toString)
+                .findFirst()
+                .orElse("");
+        return new Found(exists, state.build(), names, points, unmounted);
+    }
+
+    private static void identify(HostPathState.Builder state, Path real, MountInfo mount) throws IOException {
+        int descriptor = LinuxFiles.open(real, LinuxFiles.O_PATH);
+        try {
+            String id = "";
+            if (LASTING_ID.contains(mount.type())) {
+                id = Long.toHexString(FileSystemStatus.of(descriptor).id());
+            } else if (mount.source().startsWith("/dev/")) {
+                id = uuid(Path.of(mount.source()));
+            } else if (state.getShared()) {
+                // It may contain credentials.
+                id = Integer.toHexString(mount.source().hashCode());
+            }
+            state.setFileSystem((mount.type() + " " + id).strip())
+                    .setWritable(!mount.readOnly() && !mount.superblockOptions().startsWith("ro"));
+            if (LASTING_INODES.contains(mount.type())) {
+                state.setDirectoryId(FileStatus.of(descriptor).inode() + " " + FileStatus.birthNanos(descriptor));
+            }
+        } finally {
+            LinuxFiles.close(descriptor);
+        }
+    }
+
+    /** Returns the UUID that udev has found on a device, or the empty string. */
+    private static String uuid(Path device) {
+        try (DirectoryStream<Path> links = Files.newDirectoryStream(Path.of("/dev/disk/by-uuid"))) {
+            for (Path link : links) {
+                if (Files.exists(link) && Files.isSameFile(link, device)) {
+                    return link.getFileName().toString();
+                }
+            }
+            return "";
+        } catch (IOException _) {
+            return "";
+        }
+    }
+
+    /**
+     * Returns a file at or below a path, or null. Empty directories do not count, because engines and scripts create
+     * them in the mount point of a missing disk. A tree that is too large to search, or closed to root, counts as a
+     * file.
+     */
+    static @Nullable Path firstFile(Path path) throws IOException {
+        Deque<Path> directories = new ArrayDeque<>(List.of(path));
+        int seen = 0;
+        while (!directories.isEmpty()) {
+            Path directory = directories.removeFirst();
+            // Opening a FIFO would block.
+            if (Files.exists(directory) && !Files.isDirectory(directory)) {
+                return directory;
+            }
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, HostPathReader::counts)) {
+                for (Path entry : entries) {
+                    if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) || ++seen > DIRECTORIES_MAX) {
+                        return entry;
+                    }
+                    directories.add(entry);
+                }
+            } catch (AccessDeniedException _) {
+                return directory;
+            } catch (NoSuchFileException _) {
+                // Deleted meanwhile.
+            } catch (DirectoryIteratorException e) {
+                throw Objects.requireNonNull(e.getCause());
+            }
+        }
+        return null;
+    }
+
+    private static boolean counts(Path entry) {
+        return !entry.endsWith(LOST_AND_FOUND);
+    }
+
+    private static List<Integer> nameHashes(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            List<Integer> hashes = entries.filter(HostPathReader::counts)
+                    .limit(NAMES_READ_MAX)
+                    .map(entry -> entry.getFileName().toString().hashCode())
+                    .sorted()
+                    .toList();
+            return hashes.size() < NAMES_READ_MAX ? hashes : List.of();
+        } catch (AccessDeniedException _) {
+            return List.of();
+        }
+    }
+}

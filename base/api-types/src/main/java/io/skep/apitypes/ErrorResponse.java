@@ -18,12 +18,15 @@ import org.jspecify.annotations.Nullable;
 public record ErrorResponse(
         @JsonName("message") String message,
         @JsonName("code") @Nullable ErrorCode code) {
-    /** Reads an error. A body that is not JSON becomes the message. */
+    private static final int TEXT_BYTES_MAX = 500;
+
+    /** Reads an error. The start of a body that is not JSON becomes the message. */
     public static ErrorResponse parse(byte[] body) {
         try {
             return JsonDecoder.read(ErrorResponse.class, JsonView.read(body));
         } catch (IOException _) {
-            return new ErrorResponse(new String(body, StandardCharsets.UTF_8).strip(), null);
+            return new ErrorResponse(
+                    new String(body, 0, Math.min(body.length, TEXT_BYTES_MAX), StandardCharsets.UTF_8).strip(), null);
         }
     }
 

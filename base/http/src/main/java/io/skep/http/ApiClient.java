@@ -31,7 +31,7 @@ public class ApiClient implements AutoCloseable {
     /** Interprets response bodies, so that each command can word its own errors. */
     @FunctionalInterface
     public interface Decoder {
-        ApiStatusException error(ApiRequest request, int status, byte[] body);
+        ApiStatusException error(ApiRequest request, int status, ErrorResponse error);
 
         /** Parses the body of a successful response. */
         default JsonView json(byte[] body) throws IOException {
@@ -144,15 +144,19 @@ public class ApiClient implements AutoCloseable {
         EngineConnection connection = takeConnection();
         Duration timeout = request.timeout() != null ? request.timeout() : limits.timeout();
         try {
-            return timeout == null
-                    ? exchange(connection, request)
-                    : connection.within(timeout, () -> exchange(connection, request));
-        } catch (ApiStatusException e) {
-            throw e;
-        } catch (IOException e) {
-            // The timeout may have closed the connection just after a complete response.
-            idle = null;
-            throw e;
+            Response response = receive(connection, timeout, () -> request.sendOn(connection));
+            while (response.exchange().isWaiting()) {
+                response = receive(connection, timeout, response.exchange()::nextHead);
+            }
+            ApiExchange exchange = response.exchange();
+            if (exchange.isReusable() && limits.idleMax().isPositive()) {
+                idle = connection;
+                idleSinceNanos = System.nanoTime();
+            }
+            if (exchange.status() >= 300) {
+                throw error(request, exchange.status(), response.body().array());
+            }
+            return response.body().array();
         } finally {
             if (idle == null) {
                 connection.close();
@@ -160,23 +164,25 @@ public class ApiClient implements AutoCloseable {
         }
     }
 
-    private byte[] exchange(EngineConnection connection, ApiRequest request) throws IOException {
-        ApiExchange exchange = request.sendOn(connection);
-        byte[] body = exchange.readBody(limits.responseBytesMax());
-        if (exchange.isReusable() && limits.idleMax().isPositive()) {
-            idle = connection;
-            idleSinceNanos = System.nanoTime();
-        }
-        if (exchange.status() >= 300) {
-            throw error(request, exchange.status(), body);
-        }
-        return body;
+    private record Response(ApiExchange exchange, ByteBuffer body) {}
+
+    /** Reads a response, or a notice that the request waits. Each has the whole timeout. */
+    private Response receive(
+            EngineConnection connection, @Nullable Duration timeout, EngineConnection.Exchange<ApiExchange> head)
+            throws IOException {
+        EngineConnection.Exchange<Response> read = () -> {
+            ApiExchange exchange = head.run();
+            return new Response(
+                    exchange,
+                    ByteBuffer.wrap(exchange.isWaiting() ? new byte[0] : exchange.readBody(limits.responseBytesMax())));
+        };
+        return timeout == null ? read.run() : connection.within(timeout, read);
     }
 
     private ApiStatusException error(ApiRequest request, int status, byte[] body) {
-        ApiStatusException worded = decoder.error(request, status, body);
-        return new ApiStatusException(
-                worded.status(), ErrorResponse.parse(body).codeFor(status), String.valueOf(worded.getMessage()));
+        ErrorResponse error = ErrorResponse.parse(body);
+        ApiStatusException worded = decoder.error(request, status, error);
+        return new ApiStatusException(worded.status(), error.codeFor(status), String.valueOf(worded.getMessage()));
     }
 
     /** Hands over the idle connection, or else a new one, for a final stream. The caller closes it. */
@@ -202,7 +208,7 @@ public class ApiClient implements AutoCloseable {
      * applies.
      */
     public ApiExchange stream(EngineConnection connection, ApiRequest request) throws IOException {
-        ApiExchange exchange = request.sendOn(connection);
+        ApiExchange exchange = request.sendOn(connection).afterWaiting();
         if (exchange.status() >= 300) {
             throw error(request, exchange.status(), exchange.readBody(limits.responseBytesMax()));
         }

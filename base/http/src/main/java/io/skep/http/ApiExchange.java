@@ -17,7 +17,9 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.util.ReferenceCountUtil;
+import io.skep.apitypes.WaitNotices;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -139,6 +141,28 @@ public final class ApiExchange {
         }
         exchange.head = response;
         return exchange;
+    }
+
+    /** Returns whether the head is only a {@linkplain WaitNotices notice} that the request waits. */
+    boolean isWaiting() {
+        return status() == WaitNotices.STATUS;
+    }
+
+    /** Passes a notice to the connection, and reads the next head. */
+    ApiExchange nextHead() throws UnreachableException {
+        connection.onWait(QueryStringDecoder.decodeComponent(head().headers().get(WaitNotices.REASON_HEADER, "")));
+        head = null;
+        // The notice's empty body.
+        ReferenceCountUtil.release(next());
+        return withHead(this);
+    }
+
+    /** Reads up to the final head of a request that has asked for {@link WaitNotices}. */
+    public ApiExchange afterWaiting() throws UnreachableException {
+        while (isWaiting()) {
+            var _ = nextHead();
+        }
+        return this;
     }
 
     private void write(HttpObject message) {

@@ -9,6 +9,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.skep.apitypes.RouteCall;
+import io.skep.apitypes.WaitNotices;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.json.QueryParameters;
 import java.nio.ByteBuffer;
@@ -84,7 +85,7 @@ public record ApiRequest(
         FullHttpRequest request = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.valueOf(method), path, Unpooled.wrappedBuffer(body));
         try {
-            request.headers().set(HttpHeaderNames.HOST, "engine");
+            request.headers().set(HttpHeaderNames.HOST, "engine").set(WaitNotices.REQUEST_HEADER, 1);
             if (!contentType.isEmpty()) {
                 request.headers()
                         .set(HttpHeaderNames.CONTENT_TYPE, contentType)

@@ -33,6 +33,9 @@ public interface EngineConnection extends AutoCloseable {
     /** Returns why the daemon is unreachable, or an empty string. Call it after the input has ended without data. */
     String errorOutput();
 
+    /** Called every few seconds while a request waits in the daemon, with what it waits for. */
+    default void onWait(String reason) {}
+
     /** Runs an exchange, and makes it fail by closing the connection if the timeout expires. */
     default <T> T within(Duration timeout, Exchange<T> exchange) throws IOException {
         CompletableFuture<Boolean> expired =

@@ -84,10 +84,11 @@ class ApiClientTest {
         ApiClient api = client(Duration.ZERO);
         api.send(ApiRequest.post("/a", Map.of("Name", "é")).withRegistryAuth("login"));
         assertThat(receivedUntilClosed())
-                .isEqualTo("POST /a HTTP/1.1;host: engine;content-type: application/json;content-length: 13;"
-                        + "X-Registry-Auth: login;;{\"Name\":\"é\"}");
+                .isEqualTo(
+                        "POST /a HTTP/1.1;host: engine;Skep-Wait-Notices: 1;content-type: application/json;content-length: 13;"
+                                + "X-Registry-Auth: login;;{\"Name\":\"é\"}");
         api.get("/" + ApiRequest.encode("a b/+"));
-        assertThat(receivedUntilClosed()).isEqualTo("GET /a%20b%2F%2B HTTP/1.1;host: engine;;");
+        assertThat(receivedUntilClosed()).isEqualTo("GET /a%20b%2F%2B HTTP/1.1;host: engine;Skep-Wait-Notices: 1;;");
     }
 
     @Test
@@ -107,6 +108,17 @@ class ApiClientTest {
             assertThat(api.post("/a", Map.of()).text("ID")).isEqualTo("a");
         }
         assertThat(accepted).hasSize(2);
+    }
+
+    @Test
+    void readsPastWaitNoticesAndKeepsTheConnection() throws IOException {
+        firstResponse = "HTTP/1.1 102 Processing\r\nSkep-Waiting-For: a%20move\r\n\r\n".repeat(3) + firstResponse;
+        try (ApiClient api = client(Duration.ofHours(1))) {
+            assertThat(api.delete("/a").text("ID")).isEqualTo("a");
+            respond(response(404, ""));
+            assertThat(api.exists("/a")).isFalse();
+        }
+        assertThat(accepted).hasSize(1);
     }
 
     @Test
@@ -136,7 +148,7 @@ class ApiClientTest {
         return new ApiClient(
                 this::dial,
                 new ApiClient.Limits(100, Duration.ofMinutes(1), idleMax),
-                (request, status, body) -> new ApiStatusException(status, request + ": " + new String(body, UTF_8)));
+                (request, status, error) -> new ApiStatusException(status, request + ": " + error.message()));
     }
 
     private EngineConnection dial() throws IOException {

@@ -1,7 +1,5 @@
 package io.skep.dashboard;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpRequest;
@@ -163,6 +161,7 @@ final class SessionAuthenticator implements BrowserPolicy {
         return new ApiClient(
                 dialer,
                 LIMITS,
-                (_, status, body) -> new ApiStatusException(status, UserErrorText.clean(new String(body, UTF_8))));
+                (_, status, error) -> new ApiStatusException(
+                        status, UserErrorText.clean(JsonText.compact(JsonEncoder.object(error)))));
     }
 }

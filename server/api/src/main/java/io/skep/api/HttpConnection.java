@@ -35,6 +35,7 @@ import io.netty.util.concurrent.Future;
 import io.skep.api.auth.RequestAuthenticator;
 import io.skep.api.http.ErrorMapper;
 import io.skep.api.http.Reply;
+import io.skep.api.http.Requester;
 import io.skep.api.http.ResponseStream;
 import io.skep.api.http.Router;
 import java.io.IOException;
@@ -84,7 +85,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private ByteString.Output body = ByteString.newOutput();
     private long discarded;
     private boolean busy;
-    private boolean inputEnded;
+    private volatile boolean inputEnded;
     private volatile boolean stopping;
 
     /** Whether the final response is sent, and input is only discarded so that the client receives that response. */
@@ -264,10 +265,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         onThread("api-request", context, request, () -> {
-            Reply reply = tooLarge
-                    ? tooLarge()
-                    : authenticator.handle(
-                            context.channel(), request.method().name(), request.uri(), request.headers(), received);
+            Reply reply = tooLarge ? tooLarge() : handle(context.channel(), request, received);
             LOG.debug("{} {} {}", request.method(), request.uri(), reply.status());
             switch (reply) {
                 case Reply.Buffered whole -> send(context.channel(), request, whole, keepAlive);
@@ -275,6 +273,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 case Reply.Hijacked _ -> throw new IllegalStateException("route does not support connection hijacking");
             }
         });
+    }
+
+    private Reply handle(Channel channel, HttpRequest request, ByteString received) {
+        return ScopedValue.where(
+                        Requester.CURRENT, new ChannelRequester(channel, request, () -> inputEnded || stopping))
+                .call(() -> authenticator.handle(
+                        channel, request.method().name(), request.uri(), request.headers(), received));
     }
 
     /**
@@ -291,7 +296,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         onThread("api-stream", context, request, () -> {
             String method = request.method().name();
-            Reply reply = authenticator.handle(channel, method, request.uri(), request.headers(), received);
+            Reply reply = handle(channel, request, received);
             if (reply instanceof Reply.Hijacked(Reply.HijackHandler serving)) {
                 try {
                     serving.serve(taken);

@@ -11,6 +11,7 @@ import io.skep.api.engine.ContainerList;
 import io.skep.api.files.FileTreeNodeEndpoints;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.Reply;
+import io.skep.api.http.Requester;
 import io.skep.api.http.Router;
 import io.skep.api.logs.LocalLogEndpoints;
 import io.skep.api.remote.NodeCallInput;
@@ -31,6 +32,7 @@ import io.skep.wire.NodeRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -112,7 +114,7 @@ public final class NodeCallHandler {
         Stream stream = new Stream(messages, input);
         Reply reply = router.inputMode(method, first.getUri()) == Router.InputMode.STREAMED
                 ? router.handle(method, first.getUri(), headers, input)
-                : router.handle(method, first.getUri(), headers, input.readBody());
+                : handleWhole(router, first, headers, input);
         if (reply instanceof Reply.Hijacked(Reply.HijackHandler body)) {
             try {
                 input.skipBodyEnd();
@@ -141,6 +143,15 @@ public final class NodeCallHandler {
                 // The hijack handler has already sent the whole response.
             }
         }
+    }
+
+    private static Reply handleWhole(Router router, NodeRequest first, HttpHeaders headers, NodeCallInput input)
+            throws IOException, InterruptedException {
+        ByteString body = input.readBody();
+        AtomicBoolean ended = new AtomicBoolean();
+        input.onEnd(() -> ended.set(true));
+        return ScopedValue.where(Requester.CURRENT, ended::get)
+                .call(() -> router.handle(first.getMethod(), first.getUri(), headers, body));
     }
 
     private static NodeAnswer head(int status, String contentType, Map<String, String> headers) {

@@ -58,7 +58,16 @@ public final class LocalVolumeCalls {
             .withQuery(LocalFileQuery.class)
             .returnsBytes("application/octet-stream");
 
-    /** Takes a {@code BackupRepository}, restores a path from it, and returns the new path of the former version. */
+    /** Takes a {@code BackupRepository}, restores a path from it, and moves the former version out of the volume. */
+    public static final ApiRoute<LocalFileQuery, None, FormerVersion> REPLACE_FILE = ApiRoute.of(
+                    "POST", "/skep/local-volumes/{name}/files/replace")
+            .withQuery(LocalFileQuery.class)
+            .takesBytes("application/x-protobuf")
+            .returns(FormerVersion.class);
+
+    /**
+     * Like {@link #REPLACE_FILE}, for peers before 0.5: leaves the former version in the volume, and returns its path.
+     */
     public static final ApiRoute<LocalFileQuery, None, None> RESTORE_FILE = ApiRoute.of(
                     "POST", "/skep/local-volumes/{name}/files/restore")
             .withQuery(LocalFileQuery.class)

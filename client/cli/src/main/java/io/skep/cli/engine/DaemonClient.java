@@ -132,7 +132,7 @@ public final class DaemonClient {
 
     /** Opens a raw connection to the API. */
     public EngineConnection connect() throws IOException {
-        return dialer().dial();
+        return new WaitReportingConnection(dialer().dial(), terminal.err());
     }
 
     /**

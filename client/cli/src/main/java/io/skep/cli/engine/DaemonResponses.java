@@ -7,13 +7,12 @@ import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 
 /** Parses the daemon's responses, and words its errors for the command line. */
 public final class DaemonResponses implements ApiClient.Decoder {
     @Override
-    public ApiStatusException error(ApiRequest request, int status, byte[] body) {
-        return rejection(status, body);
+    public ApiStatusException error(ApiRequest request, int status, ErrorResponse error) {
+        return rejection(status, error);
     }
 
     @Override
@@ -27,17 +26,19 @@ public final class DaemonResponses implements ApiClient.Decoder {
 
     /** Returns the error that a response body describes. */
     public static ApiStatusException rejection(int status, byte[] body) {
-        String message;
-        try {
-            message = JsonView.read(body).text("message");
-        } catch (IOException _) {
-            message = new String(body, StandardCharsets.UTF_8).contains("HTTP request to an HTTPS server")
-                    ? "the daemon requires TLS; use a context, or set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH"
-                    : invalidJson(status);
-        }
-        ErrorCode code = ErrorResponse.parse(body).codeFor(status);
+        return rejection(status, ErrorResponse.parse(body));
+    }
+
+    private static ApiStatusException rejection(int status, ErrorResponse error) {
+        String message = error.message();
+        ErrorCode code = error.codeFor(status);
         if (code == ErrorCode.UNKNOWN_ROUTE) {
             message = "the daemon does not support this request: it is not Skep, or an older version";
+        } else if (message.startsWith("Client sent an HTTP request to an HTTPS server")) {
+            message = "the daemon requires TLS; use a context, or set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH";
+        } else if (message.startsWith("<")) {
+            // The error page of a web server.
+            message = invalidJson(status);
         }
         return new ApiStatusException(
                 status, code, message.isEmpty() ? "the daemon responded with status " + status : message);

@@ -11,6 +11,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
+import io.skep.apitypes.WaitNotices;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.DaemonResponses;
 import io.skep.common.TransferFrame;
@@ -60,11 +61,12 @@ public final class TransferConnection implements AutoCloseable {
         FullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, path);
         request.headers()
                 .set(HttpHeaderNames.HOST, "engine")
+                .set(WaitNotices.REQUEST_HEADER, 1)
                 .set(HttpHeaderNames.CONNECTION, "Upgrade")
                 .set(HttpHeaderNames.UPGRADE, "tcp");
         EngineConnection connection = daemon.connect();
         try {
-            ApiExchange exchange = ApiExchange.send(connection, request);
+            ApiExchange exchange = ApiExchange.send(connection, request).afterWaiting();
             if (exchange.status() != 101) {
                 throw DaemonResponses.rejection(exchange.status(), exchange.readBody(BUFFER_BYTES));
             }

@@ -30,7 +30,7 @@ public final class StackApi extends ApiClient {
         super(
                 dialer,
                 new Limits(128 << 20, Duration.ofMinutes(3), IDLE_MAX),
-                (_, status, body) -> rejection(status, body));
+                (_, status, error) -> rejection(status, error));
     }
 
     /** Returns the services, tasks, networks, secrets or configs of a stack. */
@@ -104,8 +104,7 @@ public final class StackApi extends ApiClient {
         }
     }
 
-    private static ApiStatusException rejection(int status, byte[] response) {
-        ErrorResponse error = ErrorResponse.parse(response);
+    private static ApiStatusException rejection(int status, ErrorResponse error) {
         String message = error.message();
         if (error.codeFor(status) == ErrorCode.UNKNOWN_ROUTE) {
             // Not 404, which callers take for a missing object.

@@ -1,12 +1,15 @@
 package io.skep.engine.volume;
 
+import io.skep.common.ByteSizes;
 import io.skep.common.EngineException;
 import io.skep.common.files.DirectoryPage;
 import io.skep.common.files.VolumeEntry;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.ConfinedRoot.Entry;
+import io.skep.engine.file.HostMounts;
 import io.skep.engine.file.TreeArchive;
 import io.skep.engine.record.Volume;
+import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
 import io.skep.linux.FileNames;
 import io.skep.linux.FileStatus;
@@ -20,6 +23,7 @@ import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotLinkException;
@@ -27,6 +31,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
@@ -196,25 +201,67 @@ public final class LiveFiles {
      * extraction no container can redirect.
      */
     public String installCopy(String path, LiveFiles staged) throws IOException, InterruptedException {
+        try (Closeable _ = this::deleteStaging) {
+            deleteStaging();
+            staged.copyTo("", root, STAGING);
+            return install(path, new LiveFiles(volume, root.resolve(STAGING)));
+        }
+    }
+
+    /** Durably copies a path to an entry of a directory. */
+    private void copyTo(String path, Path directory, String name) throws IOException, InterruptedException {
         Pipe pipe = Pipe.open();
         FutureTask<Boolean> sender = new FutureTask<>(() -> {
             try (OutputStream out = Channels.newOutputStream(pipe.sink())) {
-                staged.archive("", STAGING, out);
+                archive(path, name, out);
             }
             return true;
         });
         Thread.ofPlatform().daemon().name("volume-files-copy").start(sender);
         try (InputStream in = Channels.newInputStream(pipe.source());
-                ConfinedRoot confined = ConfinedRoot.of(root);
-                Closeable _ = this::deleteStaging) {
-            deleteStaging();
+                ConfinedRoot confined = ConfinedRoot.of(directory)) {
             TreeArchive.extract(confined, "", in, true);
             in.transferTo(OutputStream.nullOutputStream());
             sender.get();
-            DiskSync.fileSystem(root);
-            return install(path, new LiveFiles(volume, root.resolve(STAGING)));
+            DiskSync.fileSystem(directory);
         } catch (ExecutionException e) {
             throw new IOException(e.getCause());
+        }
+    }
+
+    /**
+     * Moves a path out of the volume. After a failure, the target is complete or missing.
+     *
+     * @param target a new path that no container can reach
+     */
+    public void moveOut(String path, Path target) throws IOException, InterruptedException {
+        Path directory = Files.createDirectories(Objects.requireNonNull(target.getParent()));
+        DiskSync.fileSystem(directory);
+        try (Entry source = resolve(path)) {
+            try {
+                Files.move(source.path(), target, StandardCopyOption.ATOMIC_MOVE);
+                DiskSync.directory(directory);
+            } catch (AtomicMoveNotSupportedException _) {
+                requireCopyable(root.resolve(FileNames.path(path)), directory);
+                try (Closeable _ = () -> AtomicFiles.deleteTree(directory.resolve(STAGING))) {
+                    copyTo(path, directory, STAGING);
+                    Files.move(directory.resolve(STAGING), target, StandardCopyOption.ATOMIC_MOVE);
+                }
+                DiskSync.directory(directory);
+                TreeArchive.delete(source);
+            }
+            DiskSync.directory(ConfinedRoot.path(source.directoryFd()));
+        }
+    }
+
+    private static void requireCopyable(Path source, Path directory) throws IOException {
+        if (HostMounts.all().stream().anyMatch(mount -> mount.target().startsWith(source))) {
+            throw new IOException("another file system is mounted in it");
+        }
+        long sizeBytes = Volumes.sizeBytes(source);
+        if (sizeBytes > Files.getFileStore(directory).getUsableSpace() / 2) {
+            throw new IOException("its " + ByteSizes.format(sizeBytes)
+                    + " would take more than half of the free space under data-root");
         }
     }
 

@@ -2,11 +2,13 @@ package io.skep.api.volume;
 
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.http.Reply;
+import io.skep.api.http.Requester;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import io.skep.apitypes.volume.FormerVersion;
 import io.skep.apitypes.volume.LocalFileQuery;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.apitypes.volume.VolumeFileList;
@@ -60,7 +62,8 @@ final class LocalFileEndpoints {
                 LocalVolumeCalls.LIST_FILES,
                 call -> call.reply(list(ClusterVolumeEndpoints.name(call), call.query())));
         add(router, LocalVolumeCalls.DOWNLOAD_FILE, call -> download(ClusterVolumeEndpoints.name(call), call.query()));
-        add(router, LocalVolumeCalls.RESTORE_FILE, this::restore);
+        add(router, LocalVolumeCalls.RESTORE_FILE, call -> Reply.text(restore(call), Map.of()));
+        add(router, LocalVolumeCalls.REPLACE_FILE, call -> call.reply(replace(call)));
     }
 
     private static <R> void add(
@@ -81,7 +84,8 @@ final class LocalFileEndpoints {
 
     /** A slow disk or a lost file server would block the carrier of a virtual thread. */
     private static <T> T onPlatformThread(Callable<T> work) throws IOException, InterruptedException {
-        FutureTask<T> task = new FutureTask<>(work);
+        ScopedValue.Carrier request = ScopedValue.where(Requester.CURRENT, Requester.current());
+        FutureTask<T> task = new FutureTask<>(() -> request.call(work::call));
         Thread.ofPlatform().daemon().name("volume-files").start(task);
         try {
             return task.get();
@@ -147,11 +151,24 @@ final class LocalFileEndpoints {
                         .flush());
     }
 
+    private FormerVersion replace(TypedCall<LocalFileQuery, ?, ?> call) throws IOException, InterruptedException {
+        String name = ClusterVolumeEndpoints.name(call);
+        LiveFiles files = files(name, call.query());
+        String inside = restore(call);
+        try (var _ = use(files)) {
+            return inside.isEmpty()
+                    ? FormerVersion.NONE
+                    : new FormerVersions(engineProvider.engine().volumes()).keep(name, files, call.query(), inside);
+        }
+    }
+
     /**
      * Downloads the path beside the volume, where no container can redirect restic's writes, and then renames it. The
-     * request's body is the repository, and the response's the new path of what was replaced.
+     * request's body is the repository.
+     *
+     * @return the new path of what was replaced, or the empty string
      */
-    private Reply restore(TypedCall<LocalFileQuery, ?, ?> call) throws IOException, InterruptedException {
+    private String restore(TypedCall<LocalFileQuery, ?, ?> call) throws IOException, InterruptedException {
         String name = ClusterVolumeEndpoints.name(call);
         LocalFileQuery query = call.query();
         LiveFiles files = files(name, query);
@@ -174,7 +191,11 @@ final class LocalFileEndpoints {
             PrivateFiles.createDirectory(staging);
             LiveFiles staged = new LiveFiles(name, stage(call, path, staging));
             DiskSync.fileSystem(staging);
-            return Reply.text(mountPoint ? files.installCopy(path, staged) : files.install(path, staged), Map.of());
+            if (Requester.current().isGone()) {
+                // Its manager no longer keeps other operations away from the volume.
+                throw new IOException("the request was withdrawn");
+            }
+            return mountPoint ? files.installCopy(path, staged) : files.install(path, staged);
         } finally {
             restoring.remove(staging);
         }

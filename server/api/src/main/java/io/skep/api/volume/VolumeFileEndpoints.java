@@ -1,5 +1,6 @@
 package io.skep.api.volume;
 
+import com.google.protobuf.ByteString;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.NodeRequests;
 import io.skep.api.http.ApiException;
@@ -13,6 +14,7 @@ import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.backup.BackupSnapshots;
+import io.skep.apitypes.volume.FormerVersion;
 import io.skep.apitypes.volume.LocalFileQuery;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.apitypes.volume.RestoredVolumeFile;
@@ -25,6 +27,7 @@ import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.run.BackupCluster;
 import io.skep.backup.run.BackupRunner;
 import io.skep.common.EngineException;
+import io.skep.common.JsonView;
 import io.skep.common.files.DirectoryPage;
 import io.skep.common.files.VolumeEntry;
 import io.skep.control.access.AuthorizedView;
@@ -35,6 +38,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.file.RebasedArchive;
+import io.skep.engine.volume.SetAsideVolumes;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
@@ -94,7 +98,9 @@ public final class VolumeFileEndpoints {
         router.add(route, Router.InputMode.WHOLE, call -> {
             ClusterState state = clusterProvider.cluster().read();
             String name = ClusterVolumeEndpoints.name(call);
-            authorize(state, name);
+            // Whoever may restore a path may read what that has replaced.
+            boolean inherits = route.method().equals("GET") && state.volumes().get(name) == null;
+            authorize(state, inherits ? SetAsideVolumes.originalName(name) : name);
             try {
                 return handler.handle(call, state, name);
             } catch (NodeRequests.RejectedException e) {
@@ -158,6 +164,10 @@ public final class VolumeFileEndpoints {
         return new ResticFiles(BackupRunner.settings(state).getRepository(), directories, snapshot.id());
     }
 
+    private BackupFileFinder finder(ClusterState state) {
+        return new BackupFileFinder(BackupRunner.settings(state).getRepository(), directories);
+    }
+
     private static boolean isLive(VolumeFileQuery file) {
         return file.at().isEmpty() && file.cluster().isEmpty();
     }
@@ -178,11 +188,10 @@ public final class VolumeFileEndpoints {
         String path = VolumeFileFormat.path(file.path());
         DirectoryPage<VolumeEntry> page = VolumeFileFormat.page(query.after(), query.match(), query.limit());
         ResticSnapshot snapshot = snapshot(file, name);
-        try (ResticFiles files = open(state, snapshot)) {
-            VolumeEntry listed = files.find(path, false, entry -> page.offer(entry.name(), entry))
-                    .entry();
-            return call.reply(VolumeFileFormat.listing(snapshot, listed, page.entries(), page));
-        }
+        VolumeEntry listed = finder(state)
+                .find(snapshot, path, entry -> page.offer(entry.name(), entry))
+                .entry();
+        return call.reply(VolumeFileFormat.listing(snapshot, listed, page.entries(), page));
     }
 
     private Reply download(TypedCall<VolumeFileQuery, ?, ?> call, ClusterState state, String name)
@@ -197,10 +206,7 @@ public final class VolumeFileEndpoints {
         }
         String path = VolumeFileFormat.path(file.path());
         ResticSnapshot snapshot = snapshot(file, name);
-        ResticFiles.Found found;
-        try (ResticFiles files = open(state, snapshot)) {
-            found = files.find(path, false, _ -> {});
-        }
+        ResticFiles.Found found = finder(state).find(snapshot, path, _ -> {});
         VolumeEntry entry = found.entry();
         return VolumeFileFormat.download(name, path, entry, response -> {
             OutputStream out = ResponseOutputStream.buffered(response);
@@ -241,12 +247,16 @@ public final class VolumeFileEndpoints {
         Node node = nodeWithData(state, name);
         ResticSnapshot snapshot = snapshot(file, name);
         LocalFileQuery query = locate(file, state, name).withSnapshot(snapshot.id());
-        String kept = NodeRequests.send(
-                        clusterProvider.cluster(),
-                        node,
-                        LocalVolumeCalls.RESTORE_FILE.at(name).withQuery(query),
-                        BackupRunner.settings(state).getRepository().toByteString())
-                .toStringUtf8();
+        FormerVersion former;
+        try {
+            former = replace(state, node, name, query);
+        } catch (NodeRequests.RejectedException e) {
+            if (e.status() == 404) {
+                // Throws a better error if it is the path that is missing.
+                var _ = finder(state).find(snapshot, query.path(), _ -> {});
+            }
+            throw e;
+        }
         VolumeRecord after = clusterProvider.cluster().read().volumes().get(name);
         if (before != null && (after == null || after.hasHold() || dataGeneration(after) != dataGeneration(before))) {
             throw new ApiException(
@@ -254,7 +264,32 @@ public final class VolumeFileEndpoints {
         }
         BackupSnapshots.Snapshot source = SnapshotJson.of(snapshot);
         return new RestoredVolumeFile(
-                source.snapshot(), source.time(), source.tag(), source.generation(), DisplayFormat.name(node), kept);
+                source.snapshot(),
+                source.time(),
+                source.tag(),
+                source.generation(),
+                DisplayFormat.name(node),
+                former.inside(),
+                former.volume(),
+                former.hostPath(),
+                former.inside().isEmpty()
+                        ? List.of()
+                        : List.of("the app can still see and serve the former version, /" + former.inside() + ": "
+                                + former.error() + "; move or delete it with \"skep exec\""));
+    }
+
+    private FormerVersion replace(ClusterState state, Node node, String name, LocalFileQuery query)
+            throws IOException, InterruptedException {
+        boolean older = NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES;
+        ApiRoute<LocalFileQuery, None, ?> route = older ? LocalVolumeCalls.RESTORE_FILE : LocalVolumeCalls.REPLACE_FILE;
+        ByteString response = NodeRequests.send(
+                clusterProvider.cluster(),
+                node,
+                route.at(name).withQuery(query),
+                BackupRunner.settings(state).getRepository().toByteString());
+        return older
+                ? new FormerVersion("", "", response.toStringUtf8(), "its node runs an older Skep version")
+                : LocalVolumeCalls.REPLACE_FILE.response().read(JsonView.read(response.toByteArray()));
     }
 
     private static long dataGeneration(VolumeRecord volume) {

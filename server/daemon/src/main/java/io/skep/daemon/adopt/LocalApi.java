@@ -7,7 +7,6 @@ import io.skep.http.ApiStatusException;
 import io.skep.http.EngineConnection;
 import io.skep.http.SocketEngineConnection;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -49,10 +48,8 @@ final class LocalApi {
         return new ApiClient(
                 LocalApi::connect,
                 LIMITS,
-                (request, status, body) -> new ApiStatusException(
-                        status,
-                        request.method() + " " + request.path() + " failed: "
-                                + new String(body, StandardCharsets.UTF_8).strip()));
+                (request, status, error) -> new ApiStatusException(
+                        status, request.method() + " " + request.path() + " failed: " + error.message()));
     }
 
     private static EngineConnection connect() throws IOException {

@@ -74,7 +74,7 @@ class FilesAndUsageTest {
                 "--mount=src=shop_data,dst=/data,volume-label=io.skep.volume=pinned",
                 "--mount=src=shop_pool,dst=/pool,volume-label=io.skep.volume=shared");
         swarm.awaitRunning(manager, "shop_app", 1);
-        inTask("echo pool >/pool/note; mkdir /disk/a; echo disk >/disk/a/note");
+        inTask("echo pool >/pool/note; mkdir /pool/b /disk/a; echo disk >/disk/a/note");
         inVolume("""
                 mkdir -p photos/2026 odd/empty many; head -c 3000000 /dev/urandom >photos/2026/cat.jpg
                 chown -R 33:34 photos; chmod 2750 photos/2026; echo '<script>1</script>' >'photos/ü #1.html'
@@ -129,11 +129,13 @@ class FilesAndUsageTest {
         }
         assertThat(download(DATA, "odd/" + ODD)).hasFileName(ODD).hasContent("odd");
         inVolume("echo edited >\"odd/$1\"");
-        assertThat(volume("restore", DATA, "--path=odd/" + ODD).expect()).contains("The former version is odd/");
-        assertThat(inVolume("cat \"odd/$1\" \"odd/$1\".replaced-*")).isEqualTo("odd\nedited");
+        assertThat(download(restore(DATA, "odd/" + ODD), "odd/" + ODD)).hasContent("edited");
+        assertThat(inVolume("cat \"odd/$1\"*; touch odd/newer")).isEqualTo("odd");
         volume("restore", DATA, "--path=odd/" + "0".repeat(255)).expect();
-        volume("restore", DATA, "--path=odd").expect();
-        assertThat(inVolume("ls -b odd | wc -l; ls -b odd.replaced-* | wc -l")).isEqualTo("5\n7");
+        assertThat(volume("files", restore(DATA, "odd"), "odd").expect())
+                .contains("newer")
+                .hasLineCount(7);
+        assertThat(inVolume("ls -b odd | wc -l; ls -d odd*")).isEqualTo("5\nodd");
     }
 
     @Test
@@ -160,8 +162,12 @@ class FilesAndUsageTest {
         inTask("rm /pool/note; echo edited >/disk/a/note");
         assertThat(download(bind, "a/note")).hasContent("edited");
         volume("restore", "shop_pool", "--path=note").expect();
-        volume("restore", bind, "--path=a/note").expect();
-        assertThat(inTask("cat /pool/note /disk/a/*; ls -A /disk")).isEqualTo("pool\ndisk\nedited\na");
+        assertThat(download(restore(bind, "a/note"), "a/note")).hasContent("edited");
+        assertThat(download(restore(bind, "a"), "a/note")).hasContent("disk");
+        assertThat(inTask("cat /pool/note /disk/a/*; ls -A /disk")).isEqualTo("pool\ndisk\na");
+        assertThat(volume("restore", "shop_pool", "--path=b").expect())
+                .containsPattern("is /.*/shop_pool/_data.replaced-\\w+/b on node");
+        assertThat(inTask("ls -A /pool")).isEqualTo("b\nnote");
     }
 
     @Test
@@ -176,6 +182,9 @@ class FilesAndUsageTest {
             assertThat(status(stranger, path)).as(path).isEqualTo(404);
             assertThat(status(operator, path)).as(path).isEqualTo(200);
         }
+        String former = FILES.replace(DATA, restore(DATA, "many/7")) + "/content";
+        assertThat(List.of(status(operator, former), status(viewer, former), status(stranger, former)))
+                .containsExactly(200, 403, 404);
         assertThat(status(operator, FILES.replace(DATA, bindName()))).isEqualTo(403);
         assertThat(manager.skep("access", "log", "--user=socket:otto").expect())
                 .containsPattern("files/content.*shop_data --path many/7")
@@ -249,7 +258,7 @@ class FilesAndUsageTest {
             browser.press("Restore");
             browser.awaitText("skep volume restore shop_data --path /photos/2026 --at 2");
             browser.press("Restore");
-            browser.awaitText("The former version is /photos/2026.replaced-");
+            browser.awaitText("The former version is in volume shop_data.replaced-");
 
             List.of("Services", "Usage history").forEach(browser::press);
             browser.awaitText("shop_app removed");
@@ -288,8 +297,15 @@ class FilesAndUsageTest {
         }
     }
 
+    /** Returns the volume that keeps the former version. */
+    private String restore(String name, String path) {
+        return volume("restore", name, "--path=" + path)
+                .expect()
+                .replaceFirst("(?s).*The former version is in volume (\\S+);.*", "$1");
+    }
+
     private String bindName() {
-        return volume("ls", "--no-size").expect().replaceFirst("(?s).*(shop_app\\.bind\\S+).*", "$1");
+        return volume("ls", "--no-size").expect().replaceFirst("(?s).*?(shop_app\\.bind\\S+).*", "$1");
     }
 
     private String inTask(String script) {

@@ -7,7 +7,7 @@ import { poll } from '../lib/query.js';
 import { redraw } from '../lib/redraw.js';
 import { navigate } from '../lib/route.js';
 import { actionButtons } from './action-dialog.js';
-import { card, code, joined, link, notice, quiet, whenLoaded } from './components.js';
+import { card, joined, link, notice, quiet, whenLoaded } from './components.js';
 import { table } from './table.js';
 
 /** @typedef {Api.Item<Listing['Entries']>} Entry */
@@ -36,13 +36,18 @@ const restore = ({ volume, path, at }) => ({
   permission: 'service ls',
   preview: () => [
     h('p', {}, `Restores the version of ${formatDateTime(at)}. No task restarts.`),
-    h('p', {}, 'What is there now is kept as ', code(`${path}.replaced-TIME`), '.'),
+    h('p', {}, 'What is there now is kept outside the volume.'),
     notice('warning', 'Restoring single files of a database can corrupt it. Restore its whole volume instead.'),
   ],
   command: () => `skep volume restore ${shellQuote(volume)} --path ${shellQuote(path)} --at ${at}`,
   run: async () => {
-    const { Replaced } = await post(`${endpoint(volume)}/files/restore`, undefined, { path, at });
-    return `Restored ${path}.${Replaced ? ` The former version is /${Replaced}.` : ''}`;
+    const result = await post(`${endpoint(volume)}/files/restore`, undefined, { path, at });
+    const former = [
+      result.KeptVolume && `in volume ${result.KeptVolume}`,
+      result.KeptHostPath && `${result.KeptHostPath} on node ${result.Node}`,
+      result.Replaced && `/${result.Replaced}, where the app can see it`,
+    ].find(Boolean);
+    return `Restored ${path}.${former ? ` The former version is ${former}.` : ''}`;
   },
 });
 

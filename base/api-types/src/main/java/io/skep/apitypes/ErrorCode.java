@@ -34,6 +34,8 @@ public enum ErrorCode {
     MANAGER_TOO_OLD,
     /** The join timed out, and continues in the background. */
     JOIN_PENDING,
+    /** Another operation is at work on the same data. Repeat the request when that has ended. */
+    BUSY,
     /** A code of a newer release. */
     UNKNOWN;
 

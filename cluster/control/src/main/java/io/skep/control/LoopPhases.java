@@ -1,5 +1,8 @@
 package io.skep.control;
 
+import io.skep.control.activity.ActivityLeases;
+import io.skep.control.activity.ActivitySupervisor;
+import io.skep.control.activity.LeaseQueue;
 import io.skep.control.alias.AliasUpdater;
 import io.skep.control.allocator.Allocator;
 import io.skep.control.balance.Rebalancer;
@@ -45,6 +48,7 @@ import io.skep.control.volume.VolumeMover;
 import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.VolumeRenameSupervisor;
 import io.skep.store.ClusterState;
+import io.skep.store.Kind;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -133,7 +137,14 @@ final class LoopPhases {
                 new VolumeMover(state, NodeFit::rejection),
                 new StaleCopyReaper(state),
                 new VolumeJobSupervisor(state),
-                new VolumeRenameSupervisor(state));
+                new VolumeRenameSupervisor(state),
+                supervisor(),
+                new LeaseQueue(state));
+    }
+
+    private Loop supervisor() {
+        return new ActivitySupervisor(
+                state, List.of(new ActivitySupervisor.Source<>(Kind.ACTIVITY_LEASE, ActivityLeases::supervised)));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.skep.store;
 
 import com.google.protobuf.Message;
+import io.skep.wire.ActivityLease;
 import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Config;
@@ -44,6 +45,9 @@ public final class ClusterState {
             HashTrie.empty(),
             HashTrie.empty(),
             CommandResultCache.empty());
+
+    /** Stands for the service ID, which one-off tasks lack, in the index of tasks. No ID contains a slash. */
+    private static final String ONE_OFF = "/one-off";
 
     private final long version;
     /** The table of each kind, at its index. Never modified, because states share it. */
@@ -151,6 +155,15 @@ public final class ClusterState {
 
     public ObjectTable<FollowedStack> followedStacks() {
         return table(Kind.FOLLOWED_STACK);
+    }
+
+    public ObjectTable<ActivityLease> activityLeases() {
+        return table(Kind.ACTIVITY_LEASE);
+    }
+
+    /** Returns the one-off tasks, in no particular order. */
+    public Collection<Task> oneOffTasks() {
+        return tasks(tasksByService.get(ONE_OFF));
     }
 
     /** Returns the tasks that have a claim on a volume, including terminated ones, in no particular order. */
@@ -273,10 +286,7 @@ public final class ClusterState {
             Task before = tasks().get(id);
             Task after = (Task) object;
             byService = reindex(
-                    byService,
-                    id,
-                    before == null ? "" : before.getServiceId(),
-                    after == null ? "" : after.getServiceId());
+                    byService, id, before == null ? "" : serviceKey(before), after == null ? "" : serviceKey(after));
             byNode = reindex(
                     byNode, id, before == null ? "" : before.getNodeId(), after == null ? "" : after.getNodeId());
             byVolume = reindexClaims(byVolume, id, claims(before), claims(after));
@@ -309,6 +319,10 @@ public final class ClusterState {
     ClusterState withVersion(long newVersion) {
         return new ClusterState(
                 newVersion, tables, tasksByService, tasksByNode, tasksByVolume, companionsByName, outcomes);
+    }
+
+    private static String serviceKey(Task task) {
+        return task.hasOneOff() ? ONE_OFF : task.getServiceId();
     }
 
     private static List<VolumeClaim> claims(@Nullable Task task) {

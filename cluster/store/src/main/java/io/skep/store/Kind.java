@@ -1,6 +1,7 @@
 package io.skep.store;
 
 import com.google.protobuf.Message;
+import io.skep.wire.ActivityLease;
 import io.skep.wire.Annotations;
 import io.skep.wire.Cluster;
 import io.skep.wire.Config;
@@ -243,6 +244,18 @@ public final class Kind<T extends Message> {
                     LogChange.KindCase.DATA,
                     LogChange::getData,
                     (change, data) -> change.setData(data.toBuilder().clearMeta())));
+
+    public static final Kind<ActivityLease> ACTIVITY_LEASE = register(
+            ObjectKind.OBJECT_KIND_ACTIVITY_LEASE,
+            "activity",
+            ActivityLease::getId,
+            lease -> "",
+            ActivityLease::getMeta,
+            (lease, meta) -> lease.toBuilder().setMeta(meta).build(),
+            new LogField<>(
+                    LogChange.KindCase.ACTIVITY_LEASE,
+                    LogChange::getActivityLease,
+                    (change, lease) -> change.setActivityLease(lease.toBuilder().clearMeta())));
 
     /**
      * The field of {@link LogChange} that carries an object, in the log and in snapshots.

@@ -7,6 +7,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.RegistryNames;
 import io.skep.wire.AccessRule.Role;
+import io.skep.wire.ActivityLease;
 import io.skep.wire.Annotations;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterSpec;
@@ -129,6 +130,7 @@ public final class AuthorizedView implements ClusterState.View {
                                 : image;
                     case VolumeRecord volume -> seesVolume(volume) ? shown(volume) : null;
                     case DataRecord data -> shown(data);
+                    case ActivityLease lease -> shown(lease);
                     default -> null;
                 };
     }
@@ -182,6 +184,20 @@ public final class AuthorizedView implements ClusterState.View {
                 .filter(use -> rights.roleForStack(use.getStack()) != Role.NONE)
                 .forEach(shown::addUses);
         return shown.getUsesCount() == 0 ? null : shown.build();
+    }
+
+    private @Nullable ActivityLease shown(ActivityLease lease) {
+        ActivityLease.Builder shown = lease.toBuilder().clearData();
+        for (String name : lease.getDataList()) {
+            VolumeRecord volume = whole.volumes().get(name);
+            if (volume != null && seesVolume(volume)) {
+                shown.addData(name);
+            }
+        }
+        if (rights.roleForStack(lease.getStack()) == Role.NONE) {
+            shown.clearStack();
+        }
+        return shown.getDataCount() == 0 ? null : shown.build();
     }
 
     private boolean seesNetwork(Network network) {

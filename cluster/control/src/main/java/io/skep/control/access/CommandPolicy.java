@@ -1,6 +1,7 @@
 package io.skep.control.access;
 
 import com.google.protobuf.Message;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.ObjectLabels;
 import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.RotationCommands;
@@ -8,7 +9,9 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.RegistryNames;
 import io.skep.wire.AccessRule.Role;
+import io.skep.wire.ActivityLease;
 import io.skep.wire.Annotations;
+import io.skep.wire.ChangeActivity;
 import io.skep.wire.Command;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.RegistryImage;
@@ -67,7 +70,8 @@ public final class CommandPolicy {
     }
 
     private @Nullable Denial denial(Command command) {
-        Denial denial = denialByKind(command);
+        Denial foreignLease = lease(state.activityLeases().get(command.getActivityId()));
+        Denial denial = foreignLease == null ? denialByKind(command) : foreignLease;
         if (denial != null) {
             return denial;
         }
@@ -111,6 +115,7 @@ public final class CommandPolicy {
             case CHANGE_STACK_UPDATE -> StackUpdatePolicy.denial(state, rights, command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> imageUpdates(command.getUpdateImageWatches());
             case CHANGE_ONE_OFF_TASK -> run(command.getChangeOneOffTask().getServiceId());
+            case CHANGE_ACTIVITY -> activity(command.getChangeActivity());
             case ROTATE_DATA -> rotate(command.getRotateData());
             case UPDATE_FOLLOWED_STACKS -> {
                 String reason = FollowPolicy.denial(rights, command.getUpdateFollowedStacks());
@@ -150,6 +155,32 @@ public final class CommandPolicy {
             }
         }
         return null;
+    }
+
+    private @Nullable Denial activity(ChangeActivity change) {
+        return switch (change.getChangeCase()) {
+            case BEGIN -> lease(change.getBegin());
+            case RENEW -> lease(state.activityLeases().get(change.getRenew()));
+            case END -> lease(state.activityLeases().get(change.getEnd()));
+            case HOLD, CHANGE_NOT_SET -> denied("it requires the admin role");
+        };
+    }
+
+    /** A lease makes others wait, so an operator gets one only for volumes whose files it may restore. */
+    private @Nullable Denial lease(@Nullable ActivityLease lease) {
+        if (lease == null) {
+            return null;
+        }
+        boolean allowed = lease.getKind().equals(ActivityKind.FILE_RESTORE.name())
+                && !lease.getStopsTasks()
+                && lease.getDataCount() > 0
+                && lease.getDataList().stream()
+                        .map(state.volumes()::get)
+                        .allMatch(volume -> volume != null
+                                && (lease.getStack().isEmpty()
+                                        || lease.getStack().equals(volume.getStack()))
+                                && VolumeFilePolicy.denial(state, rights, volume) == null);
+        return allowed ? null : denied("it requires the admin role");
     }
 
     /** The handler checks each service as for an update. */

@@ -1,5 +1,6 @@
 package io.skep.control.command;
 
+import io.skep.control.activity.ActivityLeases;
 import io.skep.control.balance.BalanceCommands;
 import io.skep.control.certificate.ProxyCertificateCommands;
 import io.skep.control.cluster.NodeLiveness;
@@ -47,6 +48,7 @@ public final class CommandHandler {
     private final RegistryCommands registry = new RegistryCommands();
     private final VolumeCommands volumes;
     private final MoveCommands moves;
+    private final ActivityLeases leases;
     private final BackupCommands backups;
     private final StackUpdateCommands stackUpdates;
     private final DirectChanges directChanges;
@@ -64,6 +66,7 @@ public final class CommandHandler {
         rotations = new RotationCommands(ids);
         certificates = new CertificateCommands(ids);
         volumes = new VolumeCommands(ids);
+        leases = new ActivityLeases(ids);
         backups = new BackupCommands(ids);
         stackUpdates = new StackUpdateCommands(ids, this::handleForUpdate);
         directChanges = new DirectChanges(ids);
@@ -93,6 +96,7 @@ public final class CommandHandler {
 
     private CommandResult execute(Transaction transaction, Instant now, Command command, boolean planned) {
         CommandAuthorizer.require(transaction.state(), command);
+        ActivityLeases.admit(transaction, command.getActivityId());
         StackLock.admit(transaction, now, command);
         int level = FeatureGate.admit(transaction.state(), members, command);
         CommandResult result =
@@ -144,6 +148,7 @@ public final class CommandHandler {
             case UPDATE_REGISTRY -> registry.update(transaction, command.getUpdateRegistry());
             case UPDATE_VOLUME -> volumes.update(transaction, now, command.getUpdateVolume());
             case UPDATE_BACKUPS -> backups.update(transaction, now, command.getUpdateBackups());
+            case CHANGE_ACTIVITY -> leases.handle(transaction, now, command.getChangeActivity());
             case MOVE_VOLUME -> moves.handle(transaction, now, command.getMoveVolume());
             case REPORT_VOLUME -> VolumeOperations.report(transaction, now, command.getReportVolume());
             case CHANGE_ONE_OFF_TASK -> oneOffs.handle(transaction, now, command.getChangeOneOffTask());

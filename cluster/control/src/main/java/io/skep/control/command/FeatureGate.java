@@ -161,6 +161,10 @@ public final class FeatureGate {
             case CHANGE_SERVICE_STATE ->
                 new Feature("stopping, starting or restarting a service", FeatureLevel.OBSERVED_APPS);
             case CHANGE_ONE_OFF_TASK -> new Feature("skep run", FeatureLevel.OBSERVED_APPS);
+            case CHANGE_ACTIVITY ->
+                command.getChangeActivity().hasBegin()
+                        ? new Feature("registering an operation on data", FeatureLevel.DATA_ACTIVITIES)
+                        : null;
             case RUN_JOB -> new Feature("skep job run", FeatureLevel.VOLUMES);
             case ROTATE_DATA ->
                 RotationCommands.changesVersion(state, command.getRotateData()) ? of(command.getRotateData()) : null;

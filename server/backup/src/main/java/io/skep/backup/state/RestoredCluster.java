@@ -2,6 +2,7 @@ package io.skep.backup.state;
 
 import io.skep.backup.file.StateBackup;
 import io.skep.common.Times;
+import io.skep.control.activity.ActivityLeases;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.update.UpdateRecords;
 import io.skep.control.volume.RestoredVolumes;
@@ -62,6 +63,7 @@ public final class RestoredCluster {
                 .values()
                 .forEach(volume -> transaction.put(Kind.VOLUME, RestoredVolumes.restore(volume, lost)));
         UpdateRecords.abandonAll(transaction, now);
+        ActivityLeases.endAll(transaction);
         Cluster.Builder cluster = backup.cluster().toBuilder().setReconnectUntil(Times.of(now.plus(workerTimeout)));
         if (cluster.hasBackups()) {
             cluster.getBackupsBuilder().setSince(Times.of(now));

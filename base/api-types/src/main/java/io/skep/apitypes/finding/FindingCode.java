@@ -301,6 +301,10 @@ public enum FindingCode {
     BACKUP_FAILED(Category.BACKUP),
     /** A backup or the maintenance of its repository is overdue. */
     BACKUP_OVERDUE(Category.BACKUP),
+    /** A volume's latest backup, or its dump, has become empty or has shrunk sharply. */
+    BACKUP_SUSPECT(Category.BACKUP),
+    /** A volume's latest backup has no files, and neither had the one before. */
+    BACKUP_EMPTY(Category.BACKUP),
     /** A service writes data that is not backed up. */
     MOUNT_NOT_BACKED_UP(Category.BACKUP),
 

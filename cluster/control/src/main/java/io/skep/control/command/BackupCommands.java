@@ -8,6 +8,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Rehearsal;
+import io.skep.control.volume.BackupRecords;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -21,6 +22,7 @@ import io.skep.wire.CommandResult;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
+import java.util.function.UnaryOperator;
 
 /** Handles the commands that configure the backup repository, start volume jobs and record the results of backups. */
 final class BackupCommands {
@@ -40,8 +42,16 @@ final class BackupCommands {
         switch (command.getChangeCase()) {
             case BACK_UP_VOLUME -> {
                 Rehearsal.refuse(transaction.state(), "back up a volume");
-                return CommandResults.ofId(
-                        VolumeJobs.startBackup(transaction, now, command.getBackUpVolume(), ids.nextId()));
+                String id = VolumeJobs.startBackup(transaction, now, command.getBackUpVolume(), ids.nextId());
+                change(
+                        transaction,
+                        command.getBackUpVolume(),
+                        volume -> BackupRecords.started(transaction.state(), volume));
+                return CommandResults.ofId(id);
+            }
+            case DEFER -> change(transaction, command.getDefer(), volume -> BackupRecords.due(volume, now));
+            case ACCEPT -> {
+                return CommandResults.ofId(accept(transaction, command.getAccept()));
             }
             case RESTORE_VOLUME -> {
                 VolumeRecord volume = transaction
@@ -86,6 +96,24 @@ final class BackupCommands {
         return CommandResults.empty();
     }
 
+    private static void change(Transaction transaction, String name, UnaryOperator<VolumeRecord> change) {
+        VolumeRecord volume = transaction.state().volumes().get(name);
+        VolumeRecord next = volume == null ? null : change.apply(volume);
+        if (next != null && !next.equals(volume)) {
+            transaction.put(Kind.VOLUME, next);
+        }
+    }
+
+    private static String accept(Transaction transaction, String name) {
+        VolumeRecord volume = transaction.state().volumes().get(name);
+        if (volume == null || !volume.hasLastBackup()) {
+            throw new CommandException(
+                    Code.NOT_FOUND, "volume " + name + " has no backup to accept; see \"skep backup status\"");
+        }
+        transaction.put(Kind.VOLUME, BackupRecords.accepted(volume));
+        return volume.getLastBackup().getSnapshot();
+    }
+
     private static String keyId(BackupSettings settings) {
         return settings.getRepository().getKeyId();
     }
@@ -97,10 +125,16 @@ final class BackupCommands {
         }
         backups.clearSteps().clearUnpinnedVolumes().clearLastRun().setSince(ProtoTimes.timestamp(now));
         for (VolumeRecord volume : transaction.state().volumes().values()) {
-            if (volume.hasLastBackup() || !volume.getBackupError().isEmpty()) {
+            if (volume.hasLastBackup()
+                    || volume.hasBackupReview()
+                    || !volume.getBackupError().isEmpty()) {
                 transaction.put(
                         Kind.VOLUME,
-                        volume.toBuilder().clearLastBackup().clearBackupError().build());
+                        volume.toBuilder()
+                                .clearLastBackup()
+                                .clearBackupError()
+                                .clearBackupReview()
+                                .build());
             }
         }
     }

@@ -169,7 +169,7 @@ public final class BackupLabels {
         return job;
     }
 
-    private List<Service> writersOf(VolumeRecord volume) {
+    List<Service> writersOf(VolumeRecord volume) {
         return writers.getOrDefault(volume.getName(), List.of());
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.control.balance;
 
+import io.skep.control.volume.MountData;
 import io.skep.wire.Task;
 import java.util.List;
 import java.util.Set;
@@ -26,5 +27,6 @@ public record DrainPreview(List<TaskOutcome> tasks, List<DataOutcome> data) {
     public record TaskOutcome(Task task, Action action, String targetId, String reason) {}
 
     /** The outcome for a volume or bind mount. The target is empty if the data stays or is not on any node. */
-    public record DataOutcome(TaskData data, boolean moves, String targetId, String reason, Set<String> services) {}
+    public record DataOutcome(
+            MountData.Storage data, boolean moves, String targetId, String reason, Set<String> services) {}
 }

@@ -13,6 +13,9 @@ import io.skep.control.orchestrator.StartFirstDrainer;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.PlacementModel;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.MountData;
+import io.skep.control.volume.MountData.Location;
+import io.skep.control.volume.MountData.Storage;
 import io.skep.control.volume.VolumeDrainer;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
@@ -20,7 +23,6 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
@@ -86,10 +88,10 @@ public final class DrainPreviewer {
 
     private DrainPreview preview() {
         List<TaskOutcome> outcomes = new ArrayList<>();
-        Map<TaskData, Set<String>> users =
-                new TreeMap<>(Comparator.comparing(TaskData::kind).thenComparing(TaskData::name));
+        Map<Storage, Set<String>> users =
+                new TreeMap<>(Comparator.comparing(Storage::kind).thenComparing(Storage::name));
         VolumeRecords.pinnedTo(state, nodeId)
-                .forEach(name -> users.put(new TaskData(name, TaskData.Location.PINNED), new TreeSet<>()));
+                .forEach(name -> users.put(new Storage(name, Location.PINNED), new TreeSet<>()));
         List<Task> tasks = state.tasksOfNode(nodeId).stream()
                 .filter(task -> TaskStates.isDesired(task) && Scheduler.usesNodeResources(task))
                 .sorted(Comparator.comparing(
@@ -103,9 +105,9 @@ public final class DrainPreviewer {
                 continue;
             }
             outcomes.add(cachedOutcome(service, task));
-            for (Mount mount : task.getSpec().getContainer().getMountsList()) {
-                TaskData data = TaskData.of(state, task, mount);
-                if (data != null && data.kind() != TaskData.Location.REMOTE) {
+            for (MountData mount : MountData.of(task)) {
+                Storage data = mount.storage(state, task);
+                if (data != null && data.kind() != Location.REMOTE) {
                     users.computeIfAbsent(data, _ -> new TreeSet<>()).add(DisplayFormat.serviceName(service));
                 }
             }
@@ -198,15 +200,15 @@ public final class DrainPreviewer {
         return node != null && node.getStatus().getState() != NodeStatus.State.DOWN;
     }
 
-    private DataOutcome outcome(TaskData data, Set<String> services) {
+    private DataOutcome outcome(Storage data, Set<String> services) {
         VolumeRecord volume = state.volumes().get(data.name());
-        if (data.kind() == TaskData.Location.PINNED && volume != null) {
+        if (data.kind() == Location.PINNED && volume != null) {
             String targetId = targetId(volume);
             String reason = !targetId.isEmpty() ? "" : services.isEmpty() ? "no task uses it" : obstacle(volume);
             return new DataOutcome(data, !targetId.isEmpty(), targetId, reason, services);
         }
         String reason = switch (data.kind()) {
-            case BIND -> "it is a path on the host";
+            case HOST -> "it is a path on the host";
             case LOCAL -> "it is not pinned, so a replacement finds another volume or an empty one";
             case PINNED, SHARED, REMOTE -> "it is on the cluster file system";
         };

@@ -5,6 +5,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.NodeFit;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.ReplicaStatus;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumePlacement;
@@ -24,7 +25,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -130,10 +130,7 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
             return new ServiceOutcome(service, Outcome.WAITS, drained.reason(), "");
         }
         String target = "on " + VolumeRecords.nodeName(state, drained.targetId());
-        return task.getSpec().getContainer().getMountsList().stream()
-                .filter(mount -> !mount.getReadonly())
-                .flatMap(mount -> Stream.ofNullable(TaskData.of(state, task, mount)))
-                .filter(TaskData::staysOnNode)
+        return MountData.leftBehind(state, task).stream()
                 .findFirst()
                 .map(data -> new ServiceOutcome(
                         service,

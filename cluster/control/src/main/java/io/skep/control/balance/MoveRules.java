@@ -13,7 +13,6 @@ import io.skep.control.scheduler.NodeLoad;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
-import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -69,26 +68,27 @@ final class MoveRules {
     }
 
     private static @Nullable Skip tieToNode(ClusterState state, Service service, Task task) {
-        for (Mount mount : task.getSpec().getContainer().getMountsList()) {
-            if (MountData.of(mount) instanceof MountData.Anonymous volume
-                    && !mount.getReadonly()
-                    && !volume.isEphemeral()) {
+        for (MountData data : MountData.of(task)) {
+            MountData.Storage storage = data.storage(state, task);
+            if (data instanceof MountData.SystemFile && !data.mount().getReadonly()) {
                 return new Skip(
-                        SkipCode.LOCAL_DATA, "its anonymous volume at " + mount.getTarget() + " would stay behind");
-            }
-            TaskData data = TaskData.of(state, task, mount);
-            if (data != null && data.staysOnNode()) {
+                        SkipCode.LOCAL_DATA, "it can write to " + data.mount().getSource() + " on its node");
+            } else if (storage != null && storage.staysOnNode()) {
                 return new Skip(
                         SkipCode.LOCAL_DATA,
-                        data.kind() == TaskData.Location.BIND
-                                ? "it can write to " + data.name() + " on its node"
-                                : "its volume " + data.name() + " would stay behind");
-            }
-            if (data != null
-                    && data.kind() == TaskData.Location.REMOTE
-                    && !mount.getReadonly()
+                        switch (data) {
+                            case MountData.HostPath _ -> "it can write to " + storage.name() + " on its node";
+                            case MountData.Anonymous _ -> "its " + storage.name() + " would stay behind";
+                            default -> "its volume " + storage.name() + " would stay behind";
+                        });
+            } else if (storage != null
+                    && data instanceof MountData.External
+                    && data.isWritableData()
                     && service.getSpec().getUpdate().getOrder() != UpdateConfig.UpdateOrder.START_FIRST) {
-                return new Skip(SkipCode.SINGLE_WRITER, "two of its tasks would write to volume " + data.name());
+                return new Skip(
+                        SkipCode.SINGLE_WRITER,
+                        "two of its tasks would write to "
+                                + (data.mount().getSource().isEmpty() ? "the " : "volume ") + storage.name());
             }
         }
         if (!NodeLoad.hostPorts(task).isEmpty() || usesHostNetwork(task)) {

@@ -572,12 +572,7 @@ final class TaskExplainer {
     /** Returns a hint about local volumes that remain on the previous task's node. */
     private Hint[] localVolumeHints(Task task, Task before) {
         List<String> volumes = task.getSpec().getContainer().getMountsList().stream()
-                .filter(mount -> switch (MountData.of(mount)) {
-                    case MountData.Named _ -> true;
-                    // Unlike previews, this takes every device for local, also an NFS export.
-                    case MountData.External external -> external.hasName() && !external.usesPlugin();
-                    default -> false;
-                })
+                .filter(mount -> MountData.of(mount) instanceof MountData.Named volume && !volume.isEphemeral())
                 .map(Mount::getSource)
                 .toList();
         Node home = state.nodes().get(before.getNodeId());

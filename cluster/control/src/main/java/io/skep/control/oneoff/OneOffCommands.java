@@ -10,6 +10,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -19,7 +20,6 @@ import io.skep.wire.Annotations;
 import io.skep.wire.ChangeOneOffTask;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Driver;
-import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.OneOff;
 import io.skep.wire.Service;
@@ -160,7 +160,7 @@ public final class OneOffCommands {
     private static String nodeId(ClusterState state, Task task, @Nullable Task replica) {
         VolumePlacement volumes = VolumePlacement.of(state, task);
         long mounts = task.getSpec().getContainer().getMountsList().stream()
-                .filter(mount -> mount.getType() != Mount.Type.TMPFS)
+                .filter(mount -> !(MountData.of(mount) instanceof MountData.InMemory))
                 .count();
         return replica != null
                         && volumes.ownerId().isEmpty()

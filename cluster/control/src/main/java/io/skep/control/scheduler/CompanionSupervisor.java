@@ -7,17 +7,16 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.orchestrator.TaskReplacer;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
-import io.skep.wire.VolumeClaim;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -173,7 +172,7 @@ public final class CompanionSupervisor implements Loop {
                 || TaskStates.evictsTasks(state.nodes().get(root.getNodeId()))
                 || TaskFreshness.isDirty(state, service, root)
                 || !VolumePlacement.of(state, root).ownerId().isEmpty()
-                || NetworkModes.inNamespace(state, root).stream().anyMatch(CompanionSupervisor::mayHaveLocalData)) {
+                || NetworkModes.inNamespace(state, root).stream().anyMatch(task -> hasLocalData(state, task))) {
             return false;
         }
         List<Task> companions = groups.companions(root);
@@ -184,16 +183,10 @@ public final class CompanionSupervisor implements Loop {
         return here < companions.size() && fit.best() > here;
     }
 
-    /** Returns whether a task has started and can write to its node, other than to a volume that it has a claim on. */
-    private static boolean mayHaveLocalData(Task task) {
-        long writable = task.getSpec().getContainer().getMountsList().stream()
-                .filter(mount -> !mount.getReadonly() && mount.getType() != Mount.Type.TMPFS)
-                .count();
+    /** Returns whether a task has started, and has data that its replacement on another node would not find. */
+    private static boolean hasLocalData(ClusterState state, Task task) {
         return task.getStatus().getStateValue() >= TaskState.STARTING_VALUE
-                && writable
-                        > task.getVolumeClaimsList().stream()
-                                .filter(VolumeClaim::getWriter)
-                                .count();
+                && !MountData.leftBehind(state, task).isEmpty();
     }
 
     @Override

@@ -4,7 +4,6 @@ import io.skep.control.dependency.DependencyStartup;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
@@ -37,7 +36,7 @@ final class RestoreScope {
         List<String> paths = new ArrayList<>();
         for (Service service : services) {
             Set<NamedMount> named = WritableData.mounts(state, service);
-            writable(service)
+            writable(state, service)
                     .filter(mount -> named.stream()
                             .noneMatch(each -> each.mount().equals(mount)
                                     && update.getVolumesList().contains(each.name())))
@@ -56,26 +55,17 @@ final class RestoreScope {
         Stream.concat(needed, near)
                 .filter(other -> !StackUpdates.stackOf(other).equals(update.getStack())
                         && !TaskStates.isJob(other)
-                        && hasData(other))
+                        && writable(state, other).findAny().isPresent())
                 .map(Service::getId)
                 .distinct()
                 .limit(NAMED_MAX + 1)
                 .forEach(update::addNeighbourIds);
     }
 
-    private static boolean hasData(Service service) {
-        return writable(service).findAny().isPresent()
-                || !BackupMounts.targets(service.getSpec().getAnnotations()).isEmpty();
-    }
-
-    private static Stream<Mount> writable(Service service) {
-        return service.getSpec().getTask().getContainer().getMountsList().stream()
-                .filter(mount -> !mount.getReadonly()
-                        && switch (MountData.of(mount)) {
-                            case MountData.Named _, MountData.Anonymous _, MountData.External _ -> true;
-                            case MountData.HostBind host -> !host.isSystemFile();
-                            case MountData.InMemory _, MountData.Pipe _, MountData.Unsupported _ -> false;
-                        });
+    private static Stream<Mount> writable(ClusterState state, Service service) {
+        return MountData.of(state, service).stream()
+                .filter(MountData::isWritableData)
+                .map(MountData::mount);
     }
 
     private static Stream<String> networks(ClusterState state, Service service) {

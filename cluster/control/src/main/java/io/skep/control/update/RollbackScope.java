@@ -6,10 +6,10 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
+import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ContainerSpec;
-import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
@@ -155,11 +155,9 @@ final class RollbackScope {
                                 && task.getStatus().getState() == TaskState.PENDING);
     }
 
-    private static boolean writesData(Service service) {
-        return service.getSpec().getTask().getContainer().getMountsList().stream()
-                .anyMatch(mount -> !mount.getReadonly()
-                        && (mount.getType() == Mount.Type.VOLUME || mount.getType() == Mount.Type.BIND)
-                        && !mount.getSource().isEmpty());
+    private boolean writesData(Service service) {
+        return MountData.of(state, service).stream()
+                .anyMatch(data -> data.outlivesTask(service.getSpec()) && !data.isEphemeral());
     }
 
     private boolean hasNewTask(Service service, Predicate<TaskState> matches) {

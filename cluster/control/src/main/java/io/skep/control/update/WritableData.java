@@ -6,7 +6,6 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
@@ -86,24 +85,21 @@ final class WritableData {
 
     private void addMounts(Service service) {
         Set<NamedMount> named = mounts(before, service);
-        List<String> disposable = BackupLabels.disposableTargets(service.getSpec());
         named.stream()
                 .filter(each -> each.isWriter()
                         && !each.isBind()
-                        && !each.isEphemeral()
                         && !isAboutToBeKept(service, each)
-                        && !disposable.contains(
-                                BackupLabels.cleanPath(each.mount().getTarget())))
+                        && !MountData.of(each.mount())
+                                .isDisposable(service.getSpec().getAnnotations()))
                 .forEach(each -> addNamed(service, each));
         for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
             boolean hasName = named.stream().anyMatch(each -> each.mount().equals(mount));
             String problem = switch (MountData.of(mount)) {
-                case MountData.InMemory _, MountData.Pipe _ -> null;
-                case MountData.HostBind host -> host.isSystemFile() ? null : ON_HOST;
+                case MountData.InMemory _, MountData.SystemFile _ -> null;
+                case MountData.HostPath _ -> ON_HOST;
                 case MountData.Named _, MountData.Anonymous _ ->
                     hasName || isImageVolumeOfNode(service, mount) ? null : PER_NODE;
                 case MountData.External _ -> WITH_DRIVER;
-                case MountData.Unsupported other -> other.hasDriver() ? WITH_DRIVER : PER_NODE;
             };
             if (problem != null && !mount.getReadonly()) {
                 refuse(service, mount.getTarget(), problem);
@@ -155,7 +151,7 @@ final class WritableData {
     }
 
     /**
-     * Only running tasks show the volumes that an image declares. Their data would be lost when the tasks stop.
+     * An anonymous volume that is not kept has data only while its task runs, and would lose it when that stops.
      *
      * @param wanted the service after the update, if it stays
      */
@@ -165,9 +161,9 @@ final class WritableData {
                 .flatMap(task -> task.getStatus().getContainer().getAnonymousVolumesList().stream()
                         .map(AnonymousVolume::getTarget)
                         .filter(target -> NamedMount.of(task).stream()
-                                .noneMatch(named -> isAt(named.mount(), target)
+                                .noneMatch(named -> MountData.of(named.mount()).isAt(target)
                                         && before.volumes().get(named.name()) != null)))
-                .filter(target -> !isDisposable(wanted, target))
+                .filter(target -> !needsNoCopy(wanted, target))
                 .toList();
         for (String target : new TreeSet<>(targets)) {
             if (ImageVolumeKeeper.canKeep(service.getSpec(), target)) {
@@ -197,18 +193,13 @@ final class WritableData {
                         .equals(Map.of(CallerPermissions.STACK_LABEL, update.getStack()));
     }
 
-    private static boolean isDisposable(Service service, String target) {
-        return BackupLabels.isDisposable(service, target)
-                || service.getSpec().getTask().getContainer().getMountsList().stream()
-                        .anyMatch(mount -> isAt(mount, target) && BackupLabels.isDisposable(mount));
-    }
-
-    private static boolean isAt(Mount mount, String target) {
-        return BackupLabels.cleanPath(mount.getTarget()).equals(BackupLabels.cleanPath(target));
+    private static boolean needsNoCopy(Service service, String target) {
+        return MountData.at(service.getSpec(), target)
+                .needsNoCopy(service.getSpec().getAnnotations());
     }
 
     private void refuse(Service service, String target, String problem) {
-        if (!isDisposable(service, target)) {
+        if (!needsNoCopy(service, target)) {
             obstacles.add(target + " of service " + DisplayFormat.serviceName(service) + " cannot be copied: " + problem
                     + ", or list the path in the label " + SkepLabel.BACKUP_DISPOSABLE.key()
                     + " if it needs no rollback");

@@ -9,6 +9,7 @@ import io.skep.wire.Mount;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskSpec;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Reads the service label {@link SkepLabel#BACKUP_MOUNTS}, which lists the targets of the binds and anonymous volumes
@@ -44,6 +45,20 @@ public final class BackupMounts {
                 && targets(service).contains(MountLabels.normalized(target));
     }
 
+    /** Returns whether the opposite label, {@link SkepLabel#BACKUP_DISPOSABLE}, lists a target. */
+    public static boolean listsAsDisposable(Annotations service, String target) {
+        String key = SkepLabel.BACKUP_DISPOSABLE.key();
+        return service.containsLabels(key)
+                && MountLabels.entries(service.getLabelsMap(), key).stream()
+                        .anyMatch(
+                                entry -> MountLabels.normalized(entry.strip()).equals(MountLabels.normalized(target)));
+    }
+
+    /** Returns whether the labels of a service or a volume turn its backups off. */
+    public static boolean isOff(Map<String, String> labels) {
+        return labels.getOrDefault(SkepLabel.BACKUP.key(), "").equalsIgnoreCase("off");
+    }
+
     /** Adds a target to a service's label, unless that lists it. */
     public static void add(Annotations.Builder service, String target) {
         if (!lists(service.build(), target)) {
@@ -59,10 +74,7 @@ public final class BackupMounts {
                 .filter(target -> spec.getContainer().getMountsList().stream()
                         .noneMatch(mount ->
                                 MountLabels.normalized(mount.getTarget()).equals(target)))
-                .map(target -> Mount.newBuilder()
-                        .setType(Mount.Type.VOLUME)
-                        .setTarget(target)
-                        .build())
+                .map(target -> MountData.Anonymous.ofImage(target).mount())
                 .toList();
     }
 

@@ -12,15 +12,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A mount in which a task of a stack keeps data: a writable local volume that outlives the task, or a writable bind of
- * a path that does not belong to the system.
+ * The entry that a stack's {@link DataRecords} get for a mount: a writable local volume that outlives the task, or a
+ * host path that {@link MountData.HostPath#isRemembered is remembered}.
  *
  * @param source the name of the volume, or the normalized host path
  * @param slot 0 unless each slot has its own volume
  * @param perNode whether several tasks write to it, so that each node has its own data unless it is pinned
+ * @param disposable see {@link MountData#isDisposable}
  */
 public record DataMount(
-        String stack, String service, String target, long slot, String source, String subpath, boolean perNode) {
+        String stack,
+        String service,
+        String target,
+        long slot,
+        String source,
+        String subpath,
+        boolean perNode,
+        boolean disposable) {
 
     /** Identifies a mount, whatever its source. */
     public record Key(String stack, String service, String target, long slot) {
@@ -82,7 +90,7 @@ public record DataMount(
             }
         }
         for (Mount mount : task.getSpec().getContainer().getMountsList()) {
-            if (MountData.of(mount) instanceof MountData.HostBind host && host.isRemembered()) {
+            if (MountData.of(mount) instanceof MountData.HostPath host && host.isRemembered()) {
                 found.add(of(task, mode, new NamedMount(host.path(), false, mount)));
             }
         }
@@ -97,7 +105,9 @@ public record DataMount(
                 mount.perSlot() ? task.getSlot() : 0,
                 mount.name(),
                 mount.mount().getVolumeOptions().getSubpath(),
-                mount.hasSeveralWriters(mode));
+                mount.hasSeveralWriters(mode),
+                MountData.of(mount.mount())
+                        .isDisposable(mode.hasAnnotations() ? mode.getAnnotations() : task.getServiceAnnotations()));
     }
 
     /** Returns the use of this mount by a task that has started. */

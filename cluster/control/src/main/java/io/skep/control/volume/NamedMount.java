@@ -49,6 +49,9 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         }
         List<NamedMount> found = new ArrayList<>();
         for (Mount mount : spec.getContainer().getMountsList()) {
+            if (!MountData.isLocalVolume(mount)) {
+                continue;
+            }
             NamedMount named = switch (MountData.of(mount)) {
                 case MountData.Named _ -> expanded(mount, serviceId, service, slot);
                 case MountData.Anonymous volume
@@ -62,7 +65,8 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         if (slot != 0 && service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())) {
             BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
             spec.getContainer().getMountsList().stream()
-                    .filter(mount -> MountData.of(mount).isDataBind() && BackupMounts.lists(service, mount.getTarget()))
+                    .filter(mount ->
+                            MountData.of(mount) instanceof MountData.HostPath host && host.isRequested(service))
                     .forEach(mount -> found.add(
                             new NamedMount(BackupMounts.bindName(service.getName(), mount.getSource()), false, mount)));
         }
@@ -142,7 +146,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     public boolean isBind() {
-        return mount.getType() == Mount.Type.BIND;
+        return !MountData.isLocalVolume(mount);
     }
 
     /** Returns the source of a bind, or else the empty string, as {@code VolumeRecord} has it. */
@@ -183,11 +187,11 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
      * volume.
      */
     public boolean isKeptBy(ServiceSpec spec) {
-        if (isAnonymous() && !isEphemeral() && BackupMounts.lists(spec.getAnnotations(), mount.getTarget())) {
-            return true;
+        if (isAnonymous()) {
+            return MountData.of(mount).outlivesTask(spec);
         }
         return MountLabels.keepsVolumes(spec.getAnnotations().getLabelsMap())
-                && (followsPolicy(spec) || isCommonIn(spec) || (isAnonymous() && !isEphemeral()));
+                && (followsPolicy(spec) || isCommonIn(spec));
     }
 
     /** Returns whether a service declares that other services use this volume with it. */

@@ -82,7 +82,7 @@ public final class VolumeLabels {
         if (mount.getType() != Mount.Type.VOLUME || mount.getSource().isEmpty()) {
             throw invalid(mount, "only a named volume can be pinned; set its source");
         }
-        if (MountData.of(mount) instanceof MountData.External) {
+        if (!MountData.isLocalVolume(mount)) {
             throw invalid(
                     mount,
                     "a volume with a driver or a device cannot be pinned, because Skep does not know where its data"

@@ -234,7 +234,7 @@ public final class BalanceEndpoints {
             case PINNED -> DrainForecast.Kind.PINNED;
             case SHARED -> DrainForecast.Kind.SHARED;
             case LOCAL -> DrainForecast.Kind.LOCAL;
-            case BIND -> DrainForecast.Kind.BIND;
+            case HOST -> DrainForecast.Kind.BIND;
             case REMOTE -> DrainForecast.Kind.REMOTE;
         };
         return new DrainForecast.Volume(

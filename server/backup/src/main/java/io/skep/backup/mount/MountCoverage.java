@@ -8,11 +8,14 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.ServiceSlots;
 import io.skep.control.volume.UnpinnedBackups;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
+import io.skep.wire.Annotations;
 import io.skep.wire.AnonymousVolume;
 import io.skep.wire.Cluster;
 import io.skep.wire.Mount;
@@ -22,15 +25,12 @@ import io.skep.wire.TaskState;
 import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Lists every mount of a service with its protection. The volumes that only an image declares are known from the status
- * of the tasks on Skep nodes. A pure function of the state.
- */
+/** Presents each {@link MountData} of a service with its protection. A pure function of the state. */
 public final class MountCoverage {
     private static final int WARNINGS_MAX = 10;
     private static final String ON_WINDOWS = "Windows nodes have no backups";
@@ -90,7 +90,6 @@ public final class MountCoverage {
                 .filter(volume -> !TaskStates.isTerminal(task)
                         && task.getDesiredState() != TaskState.REMOVE
                         && TaskFreshness.isDirty(state, service, task)
-                        && !BackupLabels.isDisposable(service, volume.getTarget())
                         && !isSettled(service, volume.getTarget())
                         && !isKept(state, task, volume.getTarget()));
     }
@@ -106,36 +105,28 @@ public final class MountCoverage {
 
     /** Returns whether the spec says where the data at a target is, or that it is disposable. */
     private static boolean isSettled(Service service, String target) {
-        return service.getSpec().getTask().getContainer().getMountsList().stream()
-                .anyMatch(mount -> BackupLabels.cleanPath(mount.getTarget()).equals(target)
-                        && (!mount.getSource().isEmpty()
-                                || mount.getType() == Mount.Type.TMPFS
-                                || BackupLabels.isDisposable(mount)));
+        MountData data = MountData.at(service.getSpec(), target);
+        return !(data instanceof MountData.Anonymous)
+                || data.needsNoCopy(service.getSpec().getAnnotations());
     }
 
     private List<MountStatus> list() {
-        List<Mount> declared = service.getSpec().getTask().getContainer().getMountsList();
-        List<NamedMount> named = VolumeRecords.mounts(state, service);
-        for (Mount mount : declared) {
-            List<NamedMount> volumes =
-                    named.stream().filter(each -> each.mount().equals(mount)).toList();
+        Set<NamedMount> named = new LinkedHashSet<>(VolumeRecords.mounts(state, service));
+        if (NamedMount.of(service, 1).stream().anyMatch(NamedMount::perSlot)) {
+            ServiceSlots.withData(state, service).stream()
+                    .flatMap(slot -> NamedMount.of(service, slot).stream())
+                    .filter(each -> state.volumes().get(each.name()) != null)
+                    .forEach(named::add);
+        }
+        for (MountData data : MountData.of(state, service)) {
+            List<NamedMount> volumes = named.stream()
+                    .filter(each -> each.mount().equals(data.mount()))
+                    .toList();
             volumes.forEach(this::addNamed);
             if (volumes.isEmpty()) {
-                addOther(mount);
+                addOther(data);
             }
         }
-        named.stream().filter(each -> !declared.contains(each.mount())).forEach(this::addNamed);
-        Set<String> targets = Stream.concat(declared.stream(), named.stream().map(NamedMount::mount))
-                .map(mount -> BackupLabels.cleanPath(mount.getTarget()))
-                .collect(Collectors.toSet());
-        state.tasksOfService(service.getId()).stream()
-                .filter(task -> !TaskStates.isTerminal(task))
-                .flatMap(task -> task.getStatus().getContainer().getAnonymousVolumesList().stream())
-                .map(AnonymousVolume::getTarget)
-                .filter(target -> !targets.contains(target))
-                .distinct()
-                .sorted()
-                .forEach(target -> addAnonymous(target, "image volume"));
         return mounts;
     }
 
@@ -193,48 +184,51 @@ public final class MountCoverage {
         }
     }
 
-    private void addOther(Mount mount) {
-        String target = mount.getTarget();
-        MountData data = MountData.of(mount);
-        switch (data) {
-            case MountData.InMemory _ -> add(target, "tmpfs", Protection.DISPOSABLE, "in memory");
-            case MountData.Pipe _ -> add(target, "npipe " + mount.getSource(), Protection.NOT_DATA, "a named pipe");
-            case MountData.HostBind host -> addBind(mount, host);
-            case MountData.Named _, MountData.Anonymous _, MountData.External _, MountData.Unsupported _ ->
-                addVolume(mount, data);
-        }
-    }
-
-    private void addVolume(Mount mount, MountData data) {
-        String target = mount.getTarget();
+    private void addOther(MountData data) {
+        Mount mount = data.mount();
         String source = mount.getSource().isEmpty() ? "anonymous volume" : "volume " + mount.getSource();
-        if (addIfSettled(mount, source)) {
-            return;
-        }
-        if (mount.getSource().isEmpty()) {
-            // Unlike in safe updates, also if a driver stores it.
-            addAnonymous(target, source);
-        } else if (!(data instanceof MountData.Named)) {
-            addUnprotected(target, source, "a driver or a device stores it", List.of());
-        } else if (NamedMount.of(service, 1).stream()
-                .anyMatch(each -> each.mount().equals(mount))) {
-            add(target, source, Protection.NOT_DATA, "the service has no task");
-        } else {
-            addUnprotected(target, source, "its name differs by node or task", List.of(MountHints.PER_SLOT));
+        switch (data) {
+            case MountData.InMemory _ -> add(data.target(), "tmpfs", Protection.DISPOSABLE, "in memory");
+            case MountData.SystemFile file
+            when file.isPipe() -> add(data.target(), "npipe " + mount.getSource(), Protection.NOT_DATA, "a named pipe");
+            case MountData.SystemFile _ ->
+                add(data.target(), "bind " + mount.getSource(), Protection.NOT_DATA, "a socket or system file");
+            case MountData.HostPath host ->
+                addUnlessSettled(
+                        mount,
+                        host.isBind() ? "bind " + host.source() : source,
+                        "it is a path of the host",
+                        hints.backUpHostPath(host));
+            case MountData.External _ -> addUnlessSettled(mount, source, "a driver or a device stores it", List.of());
+            case MountData.Anonymous volume
+            when !volume.outlivesTask(service.getSpec()) ->
+                addUnlessSettled(
+                        mount,
+                        volume.isFromImage() ? "image volume" : source,
+                        "each update discards it",
+                        hints.backUpAnonymous(data.target()));
+            case MountData.Named _, MountData.Anonymous _ -> {
+                if (TaskStates.isGlobal(service)
+                        || NamedMount.of(service, 1).stream()
+                                .noneMatch(each -> each.mount().equals(mount))) {
+                    addUnlessSettled(
+                            mount,
+                            source,
+                            data instanceof MountData.Named
+                                    ? "its name differs by node or task"
+                                    : "each node has its own",
+                            List.of(MountHints.PER_SLOT));
+                } else if (!addIfSettled(mount, source)) {
+                    add(data.target(), source, Protection.NOT_DATA, "the service has no task");
+                }
+            }
         }
     }
 
-    private void addBind(Mount mount, MountData.HostBind host) {
-        String source = "bind " + host.source();
-        if (host.isSystemFile()) {
-            add(mount.getTarget(), source, Protection.NOT_DATA, "a socket or system file");
-        } else if (!addIfSettled(mount, source)) {
-            addUnprotected(mount.getTarget(), source, "it is a path of the host", hints.backUpBind(mount));
+    private void addUnlessSettled(Mount mount, String source, String reason, List<Hint> fixes) {
+        if (!addIfSettled(mount, source)) {
+            addUnprotected(mount.getTarget(), source, reason, fixes);
         }
-    }
-
-    private void addAnonymous(String target, String source) {
-        addUnprotected(target, source, "each update discards it", hints.backUpAnonymous(target));
     }
 
     /** Adds a mount without a volume record if its options say that it needs no backup. */
@@ -243,7 +237,7 @@ public final class MountCoverage {
             add(mount.getTarget(), "shipped files", Protection.NOT_DATA, "read-only; saved by the step files");
         } else if (mount.getReadonly()) {
             add(mount.getTarget(), source, Protection.NOT_DATA, "read-only");
-        } else if (BackupLabels.isDisposable(mount)) {
+        } else if (MountData.of(mount).needsNoCopy(Annotations.getDefaultInstance())) {
             add(mount.getTarget(), source, Protection.DISPOSABLE, "by the volume's label");
         } else {
             return false;
@@ -252,7 +246,8 @@ public final class MountCoverage {
     }
 
     private void addUnprotected(String target, String source, String reason, List<Hint> fixes) {
-        if (BackupLabels.isDisposable(service, target)) {
+        Annotations annotations = service.getSpec().getAnnotations();
+        if (BackupMounts.isOff(annotations.getLabelsMap()) || BackupMounts.listsAsDisposable(annotations, target)) {
             add(target, source, Protection.DISPOSABLE, "by the service's label");
             return;
         }

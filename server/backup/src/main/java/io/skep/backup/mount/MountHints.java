@@ -12,7 +12,6 @@ import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -72,11 +71,16 @@ final class MountHints {
                                 "skep volume adopt " + ShellWords.quote(mount.name()) + " --node " + node));
     }
 
-    List<Hint> backUpBind(Mount mount) {
-        if (!service.getSpec().hasReplicated() || !MountData.of(mount).isDataBind()) {
+    List<Hint> backUpHostPath(MountData.HostPath host) {
+        if (service.getSpec().hasReplicated() && !host.isBind()) {
+            return List.of(new Hint(
+                    "mount " + host.source() + " as a bind instead of a volume, and list its target in the label "
+                            + SkepLabel.BACKUP_MOUNTS.key(),
+                    ""));
+        } else if (!service.getSpec().hasReplicated() || !host.isDataBind()) {
             return List.of(new Hint("copy the directory to a pinned volume with \"skep volume import\"", ""));
         }
-        Hint label = listForBackup("back it up, which keeps the tasks on its node", mount.getTarget());
+        Hint label = listForBackup("back it up, which keeps the tasks on its node", host.target());
         return activeTasks().isEmpty() || onlyNode() != null ? List.of(label) : List.of(ONE_NODE, label);
     }
 

@@ -112,9 +112,11 @@ public final class RehearsalState {
     /** Names something that a task of the service would share with the real cluster's, or returns null. */
     private static @Nullable String externalResource(ClusterState state, Service service) {
         for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
-            if (MountData.of(mount) instanceof MountData.External external
-                    && !mount.getReadonly()
-                    && !external.isTmpfs()) {
+            MountData data = MountData.of(mount);
+            // A volume with o=bind usually stands for a share that the host has mounted.
+            if (data.isWritableData()
+                    && (data instanceof MountData.External
+                            || (data instanceof MountData.HostPath host && !host.isBind()))) {
                 return "the storage at " + mount.getTarget();
             }
         }

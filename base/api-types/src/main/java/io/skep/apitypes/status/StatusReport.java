@@ -2,6 +2,7 @@ package io.skep.apitypes.status;
 
 import io.skep.apitypes.finding.StatusEntry;
 import io.skep.apitypes.json.OmitEmpty;
+import io.skep.apitypes.volume.DataOperation;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param services only from managers that have caught up
  * @param findings the 100 most important warnings and critical findings
  * @param more the number of others
+ * @param operations the operations on data that run or wait. They do not change {@code Healthy}
  */
 public record StatusReport(
         boolean healthy,
@@ -28,7 +30,8 @@ public record StatusReport(
         @Nullable NodeCounts nodes,
         @Nullable ServiceCounts services,
         List<StatusEntry> findings,
-        int more) {
+        int more,
+        @OmitEmpty List<DataOperation> operations) {
     /**
      * The Raft quorum. The counts are present only if the caller sees all managers.
      *

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param createdAt when the cluster recorded it; absent for a {@code local} volume
  * @param hostPath the source of a backed-up bind
  * @param labels its labels; absent for a {@code local} volume
+ * @param operations the operations on it that run or wait
  * @param hold present while an operation keeps its tasks stopped
  * @param move its current or last move
  * @param replication its replication, if that was requested
@@ -43,6 +44,7 @@ public record VolumeDetails(
         @Nullable Instant createdAt,
         @OmitEmpty String hostPath,
         @Nullable Map<String, String> labels,
+        @OmitEmpty List<DataOperation> operations,
         @Nullable Hold hold,
         @Nullable MoveDetails move,
         @Nullable ReplicationDetails replication,
@@ -105,6 +107,8 @@ public record VolumeDetails(
         RESTORE,
         /** A rename, from or to this name. */
         RENAME,
+        /** The last step of an import. */
+        IMPORT,
         /** A conversion to or from a replicated volume. */
         CONVERSION,
         /** A value of a newer release. */

@@ -1,5 +1,6 @@
 package io.skep.cli.engine;
 
+import io.skep.apitypes.volume.DataOperation;
 import io.skep.cli.command.CommandContext;
 import java.time.Instant;
 import java.util.List;
@@ -14,5 +15,14 @@ public final class ResponseText {
 
     public static String describeSnapshot(String id, Instant time) {
         return "snapshot " + JsonFields.printable(id) + " of " + time;
+    }
+
+    /** Returns a line that says whether an operation runs, or what it waits for. */
+    public static String describeOperation(DataOperation operation) {
+        DataOperation.Blocker blocker = operation.waitsFor();
+        return (operation.waiting() ? "Waiting    " : "Running    ")
+                + JsonFields.printable(operation.description()
+                        + (operation.automatic() ? " (automatic)" : "")
+                        + (blocker == null ? "" : ", for " + blocker.description()));
     }
 }

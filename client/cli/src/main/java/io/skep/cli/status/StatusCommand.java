@@ -8,6 +8,7 @@ import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.ResponseText;
 import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
@@ -63,6 +64,7 @@ public final class StatusCommand implements Callable<Integer> {
 
     static void print(StatusReport status, boolean all, PrintWriter out) {
         printSummary(status, out);
+        status.operations().stream().map(ResponseText::describeOperation).forEach(out::println);
         List<StatusEntry> findings = status.findings();
         List<StatusEntry> notices = status.notices();
         if (findings.isEmpty() && notices.isEmpty()) {

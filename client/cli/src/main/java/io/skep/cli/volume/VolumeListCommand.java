@@ -84,6 +84,12 @@ final class VolumeListCommand implements Callable<Integer> {
             }
         }
         TextTable.lines(rows).forEach(terminal.out()::println);
+        // Not on standard output, where scripts expect one row per copy.
+        response.volumes().stream()
+                .flatMap(volume -> volume.operations().stream())
+                .distinct()
+                .map(ResponseText::describeOperation)
+                .forEach(terminal.err()::println);
         ResponseText.printWarnings(terminal, response.warnings());
         return CommandLine.ExitCode.OK;
     }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The daemon's threads that have files of replicas open. A stalled download must not delay a failover. Thread-safe. */
+/** The daemon's threads that have files of volumes open. A stalled download must not delay a failover. Thread-safe. */
 public final class ReplicaUsers {
     private final Map<Thread, Path> users = new ConcurrentHashMap<>();
 
@@ -25,5 +25,10 @@ public final class ReplicaUsers {
                 .toList();
         threads.forEach(Thread::interrupt);
         return threads;
+    }
+
+    /** Returns whether a thread uses a volume's data directory. */
+    public boolean isUsed(Path data) {
+        return users.containsValue(data);
     }
 }

@@ -15,6 +15,7 @@ import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.node.SwarmNode;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -104,6 +105,14 @@ public final class VolumeEndpoints {
                     "remove " + name + ": the swarm tracks this volume's data; on a manager, run \"skep volume rm "
                             + name + "\", with \"--node NODE\" to delete only a stale copy");
         }
+        Volume found = volumes().find(name);
+        if (found != null && isBusy(found)) {
+            throw new ApiException(
+                    409,
+                    "remove " + name
+                            + ": volume is in use by an operation on its data; on a manager, see \"skep status\", or run \"skep volume rm "
+                            + name + "\", which waits for it");
+        }
         volumes().remove(name, call.flag("force"));
         return Reply.empty(204);
     }
@@ -111,6 +120,12 @@ public final class VolumeEndpoints {
     /** A pinned volume is unused between two tasks and after its stack is removed, and must outlast both. */
     private boolean isPinned(Volume volume) {
         return VolumeGeneration.isMarked(volume) && isInSwarm();
+    }
+
+    /** Docker's endpoints work without a manager, so they check what this node is doing with the data. */
+    private boolean isBusy(Volume volume) {
+        return VolumeGeneration.appliesTo(volume)
+                && volumes().replicas().users().isUsed(Path.of(volume.getMountpoint()));
     }
 
     private boolean isSetAside(Volume volume) {
@@ -129,6 +144,7 @@ public final class VolumeEndpoints {
             return (all || labels.containsKey(ANONYMOUS))
                     && filters.matchesPruneLabels(labels)
                     && !isPinned(volume)
+                    && !isBusy(volume)
                     && !isSetAside(volume);
         });
         return Reply.json(JsonOut.object(out -> {

@@ -2,6 +2,7 @@ package io.skep.api.status;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
+import io.skep.api.json.ActivityJson;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Category;
 import io.skep.apitypes.finding.Finding.Severity;
@@ -11,6 +12,7 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.StatusEntry;
 import io.skep.apitypes.status.StatusReport;
 import io.skep.apitypes.status.StatusRoutes;
+import io.skep.apitypes.volume.DataOperation;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.FindingSubjects;
@@ -107,7 +109,7 @@ public final class StatusEndpoints {
             findings.addAll(ClusterFindings.conditions(self, ownConditions()));
         }
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
-        return report(hostname, findings, quorum(quorum, visible, status.seesAllManagers()), null, null);
+        return report(hostname, findings, quorum(quorum, visible, status.seesAllManagers()), null, null, List.of());
     }
 
     private static StatusReport.Quorum quorum(QuorumStatus quorum, ClusterState visible, boolean withCounts) {
@@ -155,7 +157,7 @@ public final class StatusEndpoints {
                         log));
             case ACTIVE -> {}
         }
-        return report(hostname, findings, null, null, null);
+        return report(hostname, findings, null, null, null, List.of());
     }
 
     private StatusReport ofCluster(ClusterAccess cluster, boolean administrator) {
@@ -200,7 +202,8 @@ public final class StatusEndpoints {
                 findings,
                 quorum(QuorumStatus.of(members, state), visible, status.seesAllManagers()),
                 new StatusReport.NodeCounts(nodes.size(), ready),
-                new StatusReport.ServiceCounts(visible.services().size(), status.healthyServices(), stopped));
+                new StatusReport.ServiceCounts(visible.services().size(), status.healthyServices(), stopped),
+                new ActivityJson(visible).all());
     }
 
     private static boolean isReady(Node node) {
@@ -216,7 +219,8 @@ public final class StatusEndpoints {
             List<Finding> findings,
             StatusReport.@Nullable Quorum quorum,
             StatusReport.@Nullable NodeCounts nodes,
-            StatusReport.@Nullable ServiceCounts services) {
+            StatusReport.@Nullable ServiceCounts services,
+            List<DataOperation> operations) {
         List<Finding> notices = findings.stream()
                 .filter(finding -> finding.severity() == Severity.NOTICE)
                 .toList();
@@ -234,7 +238,8 @@ public final class StatusEndpoints {
                 nodes,
                 services,
                 first(problems),
-                Math.max(0, problems.size() - FINDINGS_MAX));
+                Math.max(0, problems.size() - FINDINGS_MAX),
+                operations);
     }
 
     private static List<StatusEntry> first(List<Finding> findings) {

@@ -1,5 +1,6 @@
 package io.skep.api.volume;
 
+import io.skep.api.backend.ActivityTurns;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
@@ -12,12 +13,14 @@ import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeOwnership;
 import io.skep.apitypes.volume.VolumePolicyStatus;
 import io.skep.apitypes.volume.VolumeRoutes;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
-import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Command;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.Node;
 import io.skep.wire.RetiredReplica;
@@ -160,15 +163,7 @@ public final class ClusterVolumeEndpoints {
     }
 
     private RemovedData remove(TypedCall<RemovedData.VolumeQuery, ?, ?> call) throws InterruptedException {
-        RemovedData.VolumeQuery query = call.query();
-        ClusterState state = clusterProvider.cluster().read();
-        VolumeRemoval removal = new VolumeRemoval(clusterProvider, state, name(call), query.force());
-        if (query.node().isEmpty()) {
-            removal.removeAll();
-        } else {
-            removal.removeFrom(ObjectLookup.find(state, Kind.NODE, query.node()));
-        }
-        return new RemovedData(removal.warnings());
+        return new RemovedData(VolumeRemoval.run(clusterProvider, name(call), call.query()));
     }
 
     private VolumeOwnership release(String name) throws InterruptedException {
@@ -224,8 +219,11 @@ public final class ClusterVolumeEndpoints {
     }
 
     /** Responds with the changed record and the nodes that now have a stale copy. */
-    private VolumeOwnership change(String name, UpdateVolume.Builder change) {
-        clusterProvider.execute(command -> command.setUpdateVolume(change.setName(name)));
+    private VolumeOwnership change(String name, UpdateVolume.Builder change) throws InterruptedException {
+        var _ = ActivityTurns.execute(
+                clusterProvider.cluster(),
+                Activity.of(change.hasAdopt() ? ActivityKind.IMPORT : ActivityKind.REMOVAL, name),
+                Command.newBuilder().setUpdateVolume(change.setName(name)));
         ClusterState state = clusterProvider.cluster().localState();
         VolumeRecord volume = Objects.requireNonNullElse(state.volumes().get(name), VolumeRecord.getDefaultInstance());
         return new VolumeOwnership(

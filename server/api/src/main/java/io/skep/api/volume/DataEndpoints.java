@@ -1,5 +1,6 @@
 package io.skep.api.volume;
 
+import io.skep.api.backend.ActivityTurns;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
@@ -11,10 +12,13 @@ import io.skep.apitypes.volume.VolumeOwnership;
 import io.skep.common.MountLabels;
 import io.skep.common.Times;
 import io.skep.common.files.ShippedFiles;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.wire.Command;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.UpdateVolume;
@@ -99,7 +103,7 @@ final class DataEndpoints {
                         .toList());
     }
 
-    private RemovedData forget(RemovedData.PathQuery query) {
+    private RemovedData forget(RemovedData.PathQuery query) throws InterruptedException {
         String path = hostPath(query.path());
         ClusterState state = clusterProvider.cluster().read();
         if (state.dataRecords().get(path) == null) {
@@ -112,7 +116,10 @@ final class DataEndpoints {
             change.getRemoveCopyBuilder()
                     .setNodeId(ObjectLookup.find(state, Kind.NODE, query.node()).getId());
         }
-        clusterProvider.execute(command -> command.setUpdateVolume(change));
+        var _ = ActivityTurns.execute(
+                clusterProvider.cluster(),
+                Activity.of(ActivityKind.REMOVAL, path),
+                Command.newBuilder().setUpdateVolume(change));
         return new RemovedData(List.of("the host path " + path + " was kept; Skep deletes no source of a bind mount"));
     }
 

@@ -186,15 +186,18 @@ final class LocalTransferEndpoints {
                         + " can write to the volume, so the copy may be inconsistent; stop it for an exact one");
             }
             if (target != null) {
-                export(data, target, session);
+                try (var _ = engine.volumes().replicas().users().enter(data)) {
+                    export(data, target, session);
+                }
                 return "";
             }
-            try (TreeSender sender = new TreeSender(
-                    new TreeMap<>(Map.of(TREE, data)),
-                    engine.volumes().staging().scratch(engine.settings().execRoot()),
-                    InstantSource.system(),
-                    session.input(),
-                    session.output())) {
+            try (var _ = engine.volumes().replicas().users().enter(data);
+                    TreeSender sender = new TreeSender(
+                            new TreeMap<>(Map.of(TREE, data)),
+                            engine.volumes().staging().scratch(engine.settings().execRoot()),
+                            InstantSource.system(),
+                            session.input(),
+                            session.output())) {
                 TreeSize total = sender.begin();
                 sender.pass(true, done -> session.progress(done, total));
             }

@@ -1,11 +1,13 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
+import io.skep.api.backend.ActivityTurns;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.NodeRequests;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
+import io.skep.api.http.Requester;
 import io.skep.api.http.ResponseOutputStream;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
@@ -33,13 +35,15 @@ import io.skep.common.files.VolumeEntry;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.VolumeFilePolicy;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.SharedVolumeRules;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.file.RebasedArchive;
 import io.skep.engine.volume.SetAsideVolumes;
 import io.skep.manager.ClusterAccess;
+import io.skep.manager.LeasedActivity;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -240,23 +244,32 @@ public final class VolumeFileEndpoints {
                     "invalid path: expected a file or directory inside the volume; to restore all of it, run \"skep volume restore "
                             + name + "\"");
         }
-        VolumeRecord before = state.volumes().get(name);
-        if (before != null) {
-            VolumeRecords.requireNotHeld(before);
-        }
-        Node node = nodeWithData(state, name);
+        var _ = nodeWithData(state, name);
+        // Chosen before the wait, because a backup that ends meanwhile may have the damage that is to be repaired.
         ResticSnapshot snapshot = snapshot(file, name);
-        LocalFileQuery query = locate(file, state, name).withSnapshot(snapshot.id());
-        FormerVersion former;
-        try {
-            former = replace(state, node, name, query);
+        try (LeasedActivity lease =
+                ActivityTurns.take(clusterProvider.cluster(), Activity.of(ActivityKind.FILE_RESTORE, name), "")) {
+            return restoreInTurn(file, name, snapshot, lease);
         } catch (NodeRequests.RejectedException e) {
             if (e.status() == 404) {
                 // Throws a better error if it is the path that is missing.
-                var _ = finder(state).find(snapshot, query.path(), _ -> {});
+                var _ = finder(state).find(snapshot, VolumeFileFormat.path(file.path()), _ -> {});
             }
             throw e;
         }
+    }
+
+    private RestoredVolumeFile restoreInTurn(
+            VolumeFileQuery file, String name, ResticSnapshot snapshot, LeasedActivity lease)
+            throws IOException, InterruptedException {
+        ClusterState state = clusterProvider.cluster().read();
+        authorize(state, name);
+        VolumeRecord before = state.volumes().get(name);
+        Node node = nodeWithData(state, name);
+        LocalFileQuery query = locate(file, state, name).withSnapshot(snapshot.id());
+        FormerVersion former = new LeasedNodeCall(clusterProvider.cluster(), lease, node)
+                .run(() -> replace(state, node, name, query), Requester.current()::isGone);
+        lease.requireActive();
         VolumeRecord after = clusterProvider.cluster().read().volumes().get(name);
         if (before != null && (after == null || after.hasHold() || dataGeneration(after) != dataGeneration(before))) {
             throw new ApiException(

@@ -1,5 +1,6 @@
 package io.skep.api.volume;
 
+import io.skep.api.json.ActivityJson;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeDetails.CopyStatus;
@@ -40,12 +41,14 @@ import org.jspecify.annotations.Nullable;
 /** Joins the volume records with what the nodes have. */
 final class VolumeListing {
     private final ClusterState state;
+    private final ActivityJson activities;
     private final Map<String, Inventory> inventories;
     private final Map<String, Set<String>> services;
     private final Map<String, NavigableSet<Mount>> mounts = new HashMap<>();
 
     VolumeListing(ClusterState state, Map<String, Inventory> inventories) {
         this.state = state;
+        this.activities = new ActivityJson(state);
         this.inventories = inventories;
         this.services = VolumeRecords.serviceNames(state);
         for (Service service : state.services().values()) {
@@ -152,6 +155,7 @@ final class VolumeListing {
                 volume == null ? null : Times.of(volume.getMeta().getCreatedAt()),
                 volume == null ? "" : volume.getHostPath(),
                 volume == null ? null : new TreeMap<>(volume.getLabelsMap()),
+                activities.on(name),
                 volume == null || !volume.hasHold() ? null : hold(volume),
                 volume == null || !volume.hasMove() ? null : VolumeMoveEndpoints.describe(state, volume.getMove(), ""),
                 volume == null || !volume.hasReplication() ? null : VolumeReplicationEndpoints.describe(state, volume),
@@ -192,14 +196,14 @@ final class VolumeListing {
                 .orElse(null);
     }
 
-    private static VolumeDetails.Hold hold(VolumeRecord volume) {
+    private VolumeDetails.Hold hold(VolumeRecord volume) {
         return new VolumeDetails.Hold(
                 volume.getHold().getReason(),
                 holdCode(volume),
                 Times.of(volume.getHold().getSince()));
     }
 
-    private static HoldCode holdCode(VolumeRecord volume) {
+    private HoldCode holdCode(VolumeRecord volume) {
         String holder = volume.getHold().getHolder();
         if (holder.equals(volume.getMove().getId())) {
             return HoldCode.MOVE;
@@ -207,6 +211,8 @@ final class VolumeListing {
             return volume.getJob().getRestore() ? HoldCode.RESTORE : HoldCode.BACKUP;
         } else if (holder.equals(volume.getRename().getId())) {
             return HoldCode.RENAME;
+        } else if (state.activityLeases().get(holder) != null) {
+            return HoldCode.IMPORT;
         }
         return holder.equals(Replicas.pair(volume).getId()) ? HoldCode.CONVERSION : HoldCode.UNKNOWN;
     }

@@ -1,14 +1,25 @@
 package io.skep.api.volume;
 
+import io.skep.api.backend.ActivityTurns;
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
 import io.skep.api.volume.NodeVolumes.Inventory;
+import io.skep.apitypes.volume.RemovedData;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
+import io.skep.manager.ClusterAccess;
+import io.skep.manager.LeasedActivity;
 import io.skep.store.ClusterState;
+import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.RetiredReplica;
@@ -36,14 +47,12 @@ final class VolumeRemoval {
     private final ClusterState state;
     private final String name;
     private final boolean force;
+    private final String leaseId;
     private final List<String> warnings = new ArrayList<>();
 
-    /**
-     * Prepares a removal.
-     *
-     * @param force whether to forget the copies on nodes that cannot be reached
-     */
-    VolumeRemoval(ClusterProvider clusterProvider, ClusterState state, String name, boolean force) {
+    private VolumeRemoval(
+            ClusterProvider clusterProvider, ClusterState state, String name, boolean force, String leaseId) {
+        this.leaseId = leaseId;
         this.clusterProvider = clusterProvider;
         this.nodes = new NodeVolumes(clusterProvider.cluster());
         this.state = state;
@@ -51,13 +60,48 @@ final class VolumeRemoval {
         this.force = force;
     }
 
-    /** Returns which copies were forgotten without being deleted. */
-    List<String> warnings() {
-        return List.copyOf(warnings);
+    /**
+     * Waits for the other operations on a volume, and deletes it.
+     *
+     * @return which copies were forgotten without being deleted
+     */
+    static List<String> run(ClusterProvider clusterProvider, String name, RemovedData.VolumeQuery query)
+            throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        ClusterState state = cluster.read();
+        if (query.node().isEmpty()) {
+            VolumeRecords.requireUnused(state, name);
+        }
+        try (LeasedActivity lease = takeTurn(cluster, Activity.of(ActivityKind.REMOVAL, name))) {
+            VolumeRemoval removal = new VolumeRemoval(
+                    clusterProvider, cluster.localState(), name, query.force(), lease == null ? "" : lease.id());
+            if (query.node().isEmpty()) {
+                removal.removeAll();
+            } else {
+                removal.removeFrom(ObjectLookup.find(removal.state, Kind.NODE, query.node()));
+            }
+            return List.copyOf(removal.warnings);
+        }
+    }
+
+    /** Returns null if the only manager cannot write. A removal may free its full disk, and nothing else can begin. */
+    private static @Nullable LeasedActivity takeTurn(ClusterAccess cluster, Activity request)
+            throws InterruptedException {
+        LeasedActivity lease;
+        try {
+            lease = LeasedActivity.begin(cluster, request, "");
+        } catch (CommandException e) {
+            if (e.code() != Code.UNAVAILABLE || cluster.members().size() != 1) {
+                throw e;
+            }
+            new Activities(cluster.localState()).require(request);
+            return null;
+        }
+        return ActivityTurns.await(cluster, lease);
     }
 
     /** Deletes all copies of a pinned volume, the only copy of another, or the copy of a safe update. */
-    void removeAll() throws InterruptedException {
+    private void removeAll() throws InterruptedException {
         VolumeRecords.requireUnused(state, name);
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null) {
@@ -73,7 +117,7 @@ final class VolumeRemoval {
             }
             return;
         }
-        VolumeRecords.requireNotHeld(volume);
+
         if (volume.getKind() == VolumeRecord.Kind.SHARED) {
             execute(UpdateVolume.newBuilder().setRemove(UpdateVolume.Remove.getDefaultInstance()));
             warnings.add("the data of shared volume " + name + " was kept; to delete it, remove the directory " + name
@@ -122,10 +166,10 @@ final class VolumeRemoval {
     }
 
     /** Deletes a copy that is not the owner's. */
-    void removeFrom(Node node) throws InterruptedException {
+    private void removeFrom(Node node) throws InterruptedException {
         VolumeRecord volume = state.volumes().get(name);
         if (volume != null) {
-            VolumeRecords.requireNotHeld(volume);
+
             if (Replicas.kept(volume).stream().anyMatch(kept -> kept.getNodeId().equals(node.getId()))
                     && !VolumeRecords.hasStaleCopy(volume, node.getId())) {
                 execute(UpdateVolume.newBuilder()
@@ -246,6 +290,6 @@ final class VolumeRemoval {
     }
 
     private void execute(UpdateVolume.Builder change) {
-        clusterProvider.execute(command -> command.setUpdateVolume(change.setName(name)));
+        clusterProvider.execute(command -> command.setActivityId(leaseId).setUpdateVolume(change.setName(name)));
     }
 }

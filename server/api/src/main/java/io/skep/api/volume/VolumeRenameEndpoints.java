@@ -1,5 +1,6 @@
 package io.skep.api.volume;
 
+import io.skep.api.backend.ActivityTurns;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
@@ -7,12 +8,16 @@ import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.volume.RenameDetails;
 import io.skep.apitypes.volume.StartedRename;
 import io.skep.apitypes.volume.VolumeRoutes;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
+import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeRenames;
 import io.skep.engine.volume.SharedDataSwap;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
@@ -45,16 +50,23 @@ final class VolumeRenameEndpoints {
 
     private StartedRename start(String from, String newName) throws InterruptedException {
         String to = ClusterVolumeEndpoints.checkedName(newName);
+        VolumeRecord volume = clusterProvider.cluster().read().volumes().get(from);
+        String id = ActivityTurns.execute(
+                        clusterProvider.cluster(),
+                        Activity.ofStack(ActivityKind.RENAME, "", List.of(from, to)),
+                        () -> command(from, to))
+                .getId();
+        return new StartedRename(id, volume != null && (volume.hasLastBackup() || VolumeJobs.isActive(volume)));
+    }
+
+    private Command.Builder command(String from, String to) throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         VolumeRecord volume = state.volumes().get(from);
         VolumeRename request = volume != null && VolumeRenames.isActive(volume)
                 ? volume.getRename().toBuilder().setFrom(from).setTo(to).build()
                 : request(state, from, to);
-        String id = clusterProvider
-                .execute(command -> command.setUpdateVolume(
-                        UpdateVolume.newBuilder().setName(from).setRename(request)))
-                .getId();
-        return new StartedRename(id, volume != null && volume.hasLastBackup());
+        return Command.newBuilder()
+                .setUpdateVolume(UpdateVolume.newBuilder().setName(from).setRename(request));
     }
 
     private VolumeRename request(ClusterState state, String from, String to) throws InterruptedException {

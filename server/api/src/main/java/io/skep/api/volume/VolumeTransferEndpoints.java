@@ -1,6 +1,7 @@
 package io.skep.api.volume;
 
 import com.google.protobuf.ByteString;
+import io.skep.api.backend.ActivityTurns;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.NodeRequests;
 import io.skep.api.backend.ObjectLookup;
@@ -9,6 +10,7 @@ import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.None;
 import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.volume.ImportedVolume;
 import io.skep.apitypes.volume.LocalVolumeCalls;
@@ -16,13 +18,18 @@ import io.skep.apitypes.volume.VolumeExportQuery;
 import io.skep.apitypes.volume.VolumeImportQuery;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.ShellWords;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
+import io.skep.manager.ClusterAccess;
+import io.skep.manager.LeasedActivity;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.UpdateVolume;
@@ -36,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * Imports and exports the data of a volume, from and to the client or a directory of a node.
  *
  * <p>An import has two requests. The first assembles and verifies the data beside the volume, and can be repeated to
- * resume. The second makes it the volume's data, and pins the volume to that node.
+ * resume. The second makes it the volume's data, and pins the volume to that node. One activity covers both.
  */
 final class VolumeTransferEndpoints {
     private final ClusterProvider clusterProvider;
@@ -54,7 +61,16 @@ final class VolumeTransferEndpoints {
     private Reply receive(TypedCall<VolumeImportQuery, ?, ?> call) throws InterruptedException {
         VolumeImportQuery query = call.query();
         String name = ClusterVolumeEndpoints.name(call);
-        ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, query.path());
+        requireReplaceable(StoppingTasks.await(clusterProvider.cluster(), name, query.path()), name);
+        return transfer(
+                call.raw(),
+                Activity.of(ActivityKind.IMPORT, name),
+                query.path().isEmpty(),
+                () -> planImport(name, query));
+    }
+
+    private Plan planImport(String name, VolumeImportQuery query) throws InterruptedException {
+        ClusterState state = clusterProvider.cluster().read();
         requireReplaceable(state, name);
         Node node = namedOrOwner(query.node(), query.path(), state, name);
         if (node == null) {
@@ -64,17 +80,27 @@ final class VolumeTransferEndpoints {
                     : only(holders, name);
         }
         requireNoIdleReplica(state, name, node);
-        return forward(
-                call.raw(),
-                node,
-                LocalVolumeCalls.IMPORT.at(name).withQuery(new VolumeImportQuery(node.getId(), query.path())));
+        return new Plan(
+                node, LocalVolumeCalls.IMPORT.at(name).withQuery(new VolumeImportQuery(node.getId(), query.path())));
     }
 
     private ImportedVolume commit(String name, ImportedVolume.Receipt receipt) throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        Activity request = Activity.of(ActivityKind.IMPORT, name);
+        try (LeasedActivity lease =
+                ActivityTurns.await(cluster, LeasedActivity.resume(cluster, request, TransferRelay.leaseId(receipt)))) {
+            return install(name, TransferRelay.withoutLease(receipt), lease);
+        }
+    }
+
+    private ImportedVolume install(String name, ImportedVolume.Receipt receipt, LeasedActivity lease)
+            throws InterruptedException {
         ClusterState state = clusterProvider.cluster().read();
         requireReplaceable(state, name);
         Node node = ObjectLookup.find(state, Kind.NODE, receipt.node());
         requireNoIdleReplica(state, name, node);
+        // No task may start on the data that is about to be replaced.
+        lease.stopTasks();
         String kept;
         try {
             kept = NodeRequests.send(
@@ -87,9 +113,10 @@ final class VolumeTransferEndpoints {
             throw new ApiException(
                     409, "failed to install the data on node " + DisplayFormat.name(node) + ": " + e.getMessage());
         }
-        clusterProvider.execute(command -> command.setUpdateVolume(UpdateVolume.newBuilder()
-                .setName(name)
-                .setAdopt(UpdateVolume.Adopt.newBuilder().setNodeId(node.getId()))));
+        var _ = lease.execute(Command.newBuilder()
+                .setUpdateVolume(UpdateVolume.newBuilder()
+                        .setName(name)
+                        .setAdopt(UpdateVolume.Adopt.newBuilder().setNodeId(node.getId()))));
         ClusterState after = clusterProvider.cluster().localState();
         VolumeRecord volume = Objects.requireNonNullElse(after.volumes().get(name), VolumeRecord.getDefaultInstance());
         return new ImportedVolume(
@@ -103,6 +130,15 @@ final class VolumeTransferEndpoints {
     private Reply send(TypedCall<VolumeExportQuery, ?, ?> call) throws InterruptedException {
         VolumeExportQuery query = call.query();
         String name = ClusterVolumeEndpoints.name(call);
+        List<String> data = query.path().startsWith("/") ? List.of(name, query.path()) : List.of(name);
+        return transfer(
+                call.raw(),
+                Activity.ofStack(ActivityKind.EXPORT, "", data),
+                query.path().isEmpty(),
+                () -> planExport(name, query));
+    }
+
+    private Plan planExport(String name, VolumeExportQuery query) throws InterruptedException {
         ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, query.path());
         requireNoBind(state, name);
         Node node = namedOrOwner(query.node(), query.path(), state, name);
@@ -118,8 +154,7 @@ final class VolumeTransferEndpoints {
                     "the data of volume " + name + " is on node " + VolumeRecords.ownerName(state, volume)
                             + "; export it to a directory of that node, or without --node to this computer");
         }
-        return forward(
-                call.raw(),
+        return new Plan(
                 node,
                 LocalVolumeCalls.EXPORT
                         .at(name)
@@ -202,12 +237,9 @@ final class VolumeTransferEndpoints {
     private static void requireReplaceable(ClusterState state, String name) {
         requireNoBind(state, name);
         VolumeRecord volume = state.volumes().get(name);
-        if (volume != null) {
-            VolumeRecords.requireNotHeld(volume);
-            if (volume.getKind() == VolumeRecord.Kind.SHARED) {
-                throw new ApiException(
-                        400, "volume " + name + " is shared; copy the files to its directory in shared-volume-root");
-            }
+        if (volume != null && volume.getKind() == VolumeRecord.Kind.SHARED) {
+            throw new ApiException(
+                    400, "volume " + name + " is shared; copy the files to its directory in shared-volume-root");
         }
         for (Task task : state.tasks().values()) {
             if (!task.getNodeId().isEmpty()
@@ -223,7 +255,46 @@ final class VolumeTransferEndpoints {
         }
     }
 
-    private Reply forward(Call call, Node node, RouteCall<?, ?, ?> target) throws InterruptedException {
-        return new NodeVolumes(clusterProvider.cluster()).forward(call, node, target, Router.InputMode.CONNECTION);
+    /** The node of a transfer, and the request to it. */
+    private record Plan(Node node, RouteCall<?, ?, ?> target) {}
+
+    private interface Planner {
+        Plan plan() throws InterruptedException;
+    }
+
+    /**
+     * Waits for a transfer's turn, and relays it.
+     *
+     * @param withClient whether the client sends or receives the data
+     * @param planner runs after the wait, during which the volume may move
+     */
+    private Reply transfer(Call call, Activity request, boolean withClient, Planner planner)
+            throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        LeasedActivity lease = ActivityTurns.take(cluster, request, "");
+        try {
+            Plan plan = planner.plan();
+            Reply reply =
+                    new NodeVolumes(cluster).forward(call, plan.node(), plan.target(), Router.InputMode.CONNECTION);
+            if (!(reply instanceof Reply.Hijacked(Reply.HijackHandler body))) {
+                lease.close();
+                return reply;
+            }
+            return new Reply.Hijacked(client -> {
+                TransferRelay relay = new TransferRelay(client, lease);
+                try (lease) {
+                    var _ = new LeasedNodeCall(cluster, lease, plan.node())
+                            .run(
+                                    () -> {
+                                        body.serve(relay);
+                                        return None.NONE;
+                                    },
+                                    () -> withClient && relay.isSilent());
+                }
+            });
+        } catch (InterruptedException | RuntimeException e) {
+            lease.close();
+            throw e;
+        }
     }
 }

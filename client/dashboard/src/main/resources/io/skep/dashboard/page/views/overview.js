@@ -13,6 +13,7 @@ import { bar, card, columns, empty, link, notice, pageHeader, relativeTime, sear
 import { describeEntry, eventList } from '../ui/event-list.js';
 import { findingsList } from '../ui/findings-list.js';
 import { nodeCards } from '../ui/node-cards.js';
+import { operationsCard } from '../ui/operations-card.js';
 import { serviceTable } from '../ui/service-table.js';
 
 const FINDINGS_SHOWN = 5;
@@ -100,6 +101,7 @@ export default function overview() {
   return [
     pageHeader({ title: 'Overview', actions: field }),
     !(status.error && cluster.error) && whenLoaded(status, attention),
+    operationsCard(status.data?.Operations),
     cluster.loaded && [
       totals(),
       h('h2', { class: 'visually-hidden' }, 'Nodes'),

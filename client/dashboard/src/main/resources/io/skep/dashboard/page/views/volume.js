@@ -7,6 +7,7 @@ import { activeMove, backupStatus, copyStatus, formerServices, snapshotsOf, volu
 import { actionBar } from '../ui/action-dialog.js';
 import { badge, bar, card, code, columns, labelLines, link, notFound, notice, pageHeader, properties, quiet, relativeTime, tabs, whenLoaded } from '../ui/components.js';
 import { fileBrowser } from '../ui/file-browser.js';
+import { operationsCard } from '../ui/operations-card.js';
 import { serviceLinks } from '../ui/service-table.js';
 import { table } from '../ui/table.js';
 
@@ -55,6 +56,7 @@ const snapshotTable = (snapshots) => table({
 
 /** @param {Api.Volume} volume */
 const details = (volume) => [
+  operationsCard(volume.Operations),
   moveCard(volume),
   columns([
     card('Copies', copyTable(volume)),

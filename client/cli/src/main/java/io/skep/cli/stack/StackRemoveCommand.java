@@ -2,6 +2,8 @@ package io.skep.cli.stack;
 
 import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.status.StatusRoutes;
+import io.skep.apitypes.volume.DataOperation;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
@@ -14,14 +16,17 @@ import io.skep.common.ByteSizes;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
 import io.skep.compose.deploy.StackVolumes;
+import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,6 +43,8 @@ import picocli.CommandLine.Parameters;
         footer = {"skep stack rm shop", "skep stack rm shop --volumes"},
         mixinStandardHelpOptions = true)
 final class StackRemoveCommand implements Callable<Integer> {
+    private static final Duration BACKUP_POLL_INTERVAL = Duration.ofSeconds(1);
+
     private final CommandContext terminal;
     private final StackOutput output;
 
@@ -104,11 +111,34 @@ final class StackRemoveCommand implements Callable<Integer> {
         if (!confirmed && !volumes.deleted().isEmpty()) {
             Confirmation.require(terminal, "nothing was changed");
         }
+        awaitBackups(api, volumes);
         for (String name : deployed) {
             var _ = removal.remove(name, timeout);
             reportRemoved(api, name);
         }
         volumes.delete(output::print);
+    }
+
+    /** The daemon deletes no volume during its backup, but a dump command also needs the services. */
+    private void awaitBackups(StackApi api, StackVolumes volumes) throws IOException, InterruptedException {
+        List<String> deleted =
+                volumes.deleted().stream().map(VolumeDetails::name).toList();
+        AtomicReference<String> awaited = new AtomicReference<>("");
+        var _ = PollLoop.every(BACKUP_POLL_INTERVAL).until(_ -> {
+            String backup = api.findOrEmpty(StatusRoutes.STATUS.at()).operations().stream()
+                    .filter(each -> each.kind() == DataOperation.Kind.BACKUP
+                            && each.data().stream().anyMatch(deleted::contains))
+                    .map(DataOperation::description)
+                    .findFirst()
+                    .orElse("");
+            String previous = awaited.getAndSet(backup);
+            if (!backup.isEmpty() && !backup.equals(previous)) {
+                terminal.err().println("Waiting for " + JsonFields.printable(backup) + ".");
+                terminal.err().flush();
+            }
+            // Looks twice after a backup, because that of the next volume may follow.
+            return backup.isEmpty() && previous.isEmpty() ? Optional.of(true) : Optional.empty();
+        });
     }
 
     private void list(StackVolumes volumes) {

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,10 +26,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
 
 /** Commands that meet another operation on their volume. The test decides when the worker's restic may start. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class WaitingOperationsTest {
     private static final String BACKUP = "the backup of volume site_data";
 
@@ -144,10 +147,40 @@ class WaitingOperationsTest {
 
     @Test
     @Order(5)
-    void removingAStackLetsItsBackupFinish() throws IOException {
+    void removingAStackLetsItsBackupFinish() throws IOException, InterruptedException {
         skep("start site_web").expect();
         var backup = stalled("backup run site_data", BACKUP);
-        var removal = waiting("stack rm site --volumes --yes", "the removal of volume site_data, for " + BACKUP);
+        Process removal = new ProcessBuilder(
+                        System.getProperty("skep.home") + "/bin/skep",
+                        "stack",
+                        "rm",
+                        "site",
+                        "--volumes",
+                        "--yes",
+                        "--host=" + manager.socket())
+                .start();
+        try {
+            assertThat(removal.errorReader().lines().anyMatch(line -> line.contains("Waiting for " + BACKUP)))
+                    .isTrue();
+            assertThat(swarm.runningTasks(manager, "site_web")).hasSize(1);
+            Files.delete(gate);
+            assertThat(removal.waitFor()).isZero();
+        } finally {
+            removal.destroy();
+        }
+        backup.join().expect();
+        assertThat(skep("volume ls").expect()).doesNotContain("site_data");
+    }
+
+    @Test
+    @Order(6)
+    void aBackupOutlivesItsServiceAndDelaysTheRemoval() throws IOException {
+        skep("stack deploy site --resolve-image=never -c " + composeFile("exec sleep 1000"))
+                .expect();
+        Files.writeString(data.resolve("index.html"), "latest");
+        var backup = stalled("backup run site_data", BACKUP);
+        skep("stack rm site").expect();
+        var removal = waiting("volume rm site_data", "the removal of volume site_data, for " + BACKUP);
         Files.delete(gate);
 
         backup.join().expect();
@@ -157,7 +190,7 @@ class WaitingOperationsTest {
     }
 
     @Test
-    @Order(6)
+    @Order(7)
     void aMoveWaitsForARestore() throws IOException {
         skep("volume restore site_data --to " + worker.name()).expect();
         Files.writeString(data.resolve("index.html"), "defaced");
@@ -169,7 +202,7 @@ class WaitingOperationsTest {
         restore.join().expect();
         move.join().expect();
         assertThat(manager.directory().resolve("data/engine/volumes/site_data/_data/index.html"))
-                .hasContent("imported");
+                .hasContent("latest");
     }
 
     private Path composeFile(String script) throws IOException {

@@ -30,6 +30,10 @@ public final class MountLabels {
     private static final Pattern SYSTEM_PATH = Pattern.compile("/|.*\\.(sock|socket)|/(bin|boot|dev|etc|lib(32|64)?"
             + "|proc|run|sbin|sys|usr(?!/local/)|var/(run|lock|lib/(docker|containerd|skep))|tmp/\\.X11-unix)(/.*)?");
 
+    private static final Pattern COMMON_DIRECTORY =
+            Pattern.compile("/(home|media|mnt|root|tmp|var(/(cache|lib|log|spool|tmp))?)");
+    private static final Pattern REMOVABLE_DISK = Pattern.compile("/run/(media|mnt)/.+");
+
     private static final Pattern DRIVE = Pattern.compile("[A-Za-z]:([\\\\/]|$)");
 
     private MountLabels() {}
@@ -52,6 +56,13 @@ public final class MountLabels {
     /** Returns whether a path belongs to the operating system, so that an empty directory cannot stand in for it. */
     public static boolean isSystemPath(String path) {
         return SYSTEM_PATH.matcher(normalized(path)).matches();
+    }
+
+    /** Returns whether a move or a safe update may replace a path, because the host does not depend on it. */
+    public static boolean isReplaceable(String path) {
+        String normal = normalized(path);
+        return REMOVABLE_DISK.matcher(normal).matches()
+                || !(isSystemPath(normal) || COMMON_DIRECTORY.matcher(normal).matches());
     }
 
     /** Returns whether a bind mount passes the engine's API socket, or the directory of a scoped one. */

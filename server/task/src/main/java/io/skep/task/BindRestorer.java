@@ -14,10 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -39,11 +37,11 @@ final class BindRestorer implements VolumeJobWorker.Job {
             throws IOException, InterruptedException {
         VolumeClaim claim = operation.getVolumes(0);
         String snapshot = operation.getJob().getJob().getSnapshot();
+        HostPathCheck.requireMounted(claim);
         BoundPath bound = BoundPath.of(claim.getHostPath());
         Path path = bound.real();
         Path parent = Files.createDirectories(Objects.requireNonNull(path.getParent()));
-        boolean mountPoint = Files.isDirectory(path)
-                && !Files.getAttribute(path, "unix:dev").equals(Files.getAttribute(parent, "unix:dev"));
+        boolean mountPoint = bound.isMountPoint();
         Path download = mountPoint ? path.resolve(DOWNLOAD) : parent.resolve(DOWNLOAD + "-" + path.getFileName());
         // Fail early, to avoid a useless download and task restart.
         requireNone(claim, users(bound).filter(container -> !isStoppedByHold(container, claim)));
@@ -56,7 +54,7 @@ final class BindRestorer implements VolumeJobWorker.Job {
             requireNone(claim, users(bound));
             tasks.requireStopped();
             if (mountPoint) {
-                replaceEntries(path, staged);
+                PathSwap.replace(bound, staged, SharedDataSwap.replacedSuffix());
             } else {
                 replace(path, staged);
             }
@@ -99,33 +97,6 @@ final class BindRestorer implements VolumeJobWorker.Job {
             // It holds the download, although its name says that it holds the replaced data.
             AtomicFiles.deleteTree(kept);
             throw e;
-        }
-    }
-
-    private static void replaceEntries(Path path, Path staged) throws IOException {
-        if (!Files.isDirectory(staged)) {
-            throw new IOException("the backup is of a file, and " + path + " is a mount point; unmount it first");
-        }
-        List<Path> former = entries(path);
-        if (!former.isEmpty()) {
-            Path kept = Files.createDirectory(path.resolve(SharedDataSwap.replacedSuffix()));
-            for (Path entry : former) {
-                Files.move(entry, kept.resolve(entry.getFileName()), StandardCopyOption.ATOMIC_MOVE);
-            }
-        }
-        for (Path entry : entries(staged)) {
-            Files.move(entry, path.resolve(entry.getFileName()), StandardCopyOption.ATOMIC_MOVE);
-        }
-        for (String attribute : List.of("unix:uid", "unix:gid", "unix:mode")) {
-            Files.setAttribute(path, attribute, Files.getAttribute(staged, attribute));
-        }
-    }
-
-    private static List<Path> entries(Path directory) throws IOException {
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.filter(entry -> !Set.of(DOWNLOAD, "lost+found")
-                            .contains(entry.getFileName().toString()))
-                    .toList();
         }
     }
 }

@@ -14,16 +14,19 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Restores the checkpoints of volumes. It changes nothing unless all of them can be restored. */
+/** Restores the checkpoints of volumes and host paths. It changes nothing unless all of them can be restored. */
 final class CheckpointRestorer implements VolumeWorker {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointRestorer.class);
 
     private final VolumeOperation operation;
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
+    private final ClaimedPaths paths;
     private final List<String> unrestored = new ArrayList<>();
 
-    CheckpointRestorer(VolumeOperation operation, Supplier<Volumes> volumes, Supplier<VolumeUsers> users) {
+    CheckpointRestorer(
+            VolumeOperation operation, Supplier<Volumes> volumes, Supplier<VolumeUsers> users, ClaimedPaths paths) {
+        this.paths = paths;
         this.operation = operation;
         this.volumes = volumes;
         this.users = users;
@@ -33,8 +36,20 @@ final class CheckpointRestorer implements VolumeWorker {
     public void run() throws IOException {
         VolumeOperation.RestoreCheckpoint wanted = operation.getRestoreCheckpoint();
         List<Volume> restored = new ArrayList<>();
-        for (VolumeClaim claim : operation.getVolumesList()) {
+        for (VolumeClaim claim : ClaimedPaths.volumes(operation)) {
             restored.add(require(claim.getName(), wanted.getId()));
+        }
+        for (VolumeClaim claim : ClaimedPaths.outermost(operation)) {
+            requirePath(claim, wanted.getId());
+        }
+        for (VolumeClaim claim : ClaimedPaths.outermost(operation)) {
+            if (paths.checkpoints().restore(claim, wanted.getId(), wanted.getKeptSuffix())) {
+                LOG.info("volume: restored the data from before an update: path={}", claim.getHostPath());
+            } else {
+                ClaimedPaths.all(operation).stream()
+                        .filter(inner -> ClaimedPaths.contains(claim, inner))
+                        .forEach(inner -> unrestored.add(inner.getName()));
+            }
         }
         for (Volume volume : restored) {
             if (volumes.get().checkpoints().restore(volume, wanted.getId(), wanted.getKeptSuffix())) {
@@ -48,6 +63,17 @@ final class CheckpointRestorer implements VolumeWorker {
     @Override
     public List<String> unrestoredVolumes() {
         return List.copyOf(unrestored);
+    }
+
+    private void requirePath(VolumeClaim claim, String id) throws IOException {
+        if (!paths.checkpoints().exists(claim, id)) {
+            throw new IOException("the copy of " + claim.getHostPath()
+                    + " from before the update is missing; check that its disk is mounted,"
+                    + " or restore a backup with \"skep volume restore " + claim.getName() + "\"");
+        }
+        if (paths.checkpoints().isRestorable(claim, id)) {
+            paths.requireUnused(claim);
+        }
     }
 
     private Volume require(String name, String id) throws IOException {

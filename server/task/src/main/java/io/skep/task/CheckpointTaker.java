@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import com.google.common.collect.Sets;
 import com.google.common.io.Closer;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.engine.copy.TreeMirror;
@@ -10,6 +11,7 @@ import io.skep.engine.volume.VolumeCheckpoints;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
+import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeOperation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,19 +21,18 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Copies volumes to a staging directory, and makes the copies their {@linkplain VolumeCheckpoints checkpoints}. */
+/** Copies volumes and host paths to staging directories, and makes the copies their checkpoints. */
 final class CheckpointTaker implements VolumeWorker {
     private final VolumeOperation operation;
     private final Supplier<Volumes> volumes;
     private final VolumePasses passes;
+    private final ClaimedPaths paths;
 
-    CheckpointTaker(VolumeOperation operation, Supplier<Volumes> volumes, VolumePasses passes) {
+    CheckpointTaker(VolumeOperation operation, Supplier<Volumes> volumes, VolumePasses passes, ClaimedPaths paths) {
+        this.paths = paths;
         this.operation = operation;
         this.volumes = volumes;
         this.passes = passes;
@@ -62,25 +63,61 @@ final class CheckpointTaker implements VolumeWorker {
                 missing.add(volume);
             }
         }
-        if (!missing.isEmpty()) {
-            take(missing);
+        Map<VolumeClaim, BoundPath> missingPaths = missingPaths(wanted);
+        if (!missing.isEmpty() || !missingPaths.isEmpty()) {
+            take(missing, missingPaths);
         }
     }
 
-    private void take(List<Volume> missing) throws IOException, InterruptedException {
+    private Map<VolumeClaim, BoundPath> missingPaths(VolumeOperation.Checkpoint wanted)
+            throws IOException, InterruptedException {
+        List<String> kept = new ArrayList<>(wanted.getKeepIdsList());
+        kept.add(wanted.getId());
+        Map<VolumeClaim, BoundPath> missing = new LinkedHashMap<>();
+        for (Map.Entry<VolumeClaim, BoundPath> each : passes.requirePaths().entrySet()) {
+            paths.checkpoints().discardApartFrom(each.getKey(), kept);
+            if (paths.checkpoints().exists(each.getKey(), wanted.getId())) {
+                DiskSync.fileSystem(paths.checkpoints().location(each.getValue()));
+            } else {
+                missing.put(each.getKey(), each.getValue());
+            }
+        }
+        return missing;
+    }
+
+    private void take(List<Volume> missing, Map<VolumeClaim, BoundPath> missingPaths)
+            throws IOException, InterruptedException {
         Map<Path, List<Volume>> byDirectory = new LinkedHashMap<>();
-        List<TreeMirror> mirrors = new ArrayList<>();
+        Map<Path, VolumeClaim> stagedPaths = new LinkedHashMap<>();
+        List<VolumePasses.Copier> copiers = new ArrayList<>();
         try (Closer open = Closer.create()) {
             stage(missing, byDirectory);
             TreeSize total = new TreeSize(0, 0);
             for (Map.Entry<Path, List<Volume>> each : byDirectory.entrySet()) {
-                mirrors.add(open.register(
-                        new TreeMirror(VolumePasses.roots(each.getValue()), each.getKey(), InstantSource.system())));
-                TreeSize size = mirrors.getLast().begin();
-                total = new TreeSize(total.bytes() + size.bytes(), total.files() + size.files());
+                TreeMirror mirror = open.register(
+                        new TreeMirror(VolumePasses.roots(each.getValue()), each.getKey(), InstantSource.system()));
+                total = total.plus(mirror.begin());
+                copiers.add(mirror::pass);
             }
-            passes.run(total, (last, progress) -> pass(mirrors, last, progress));
+            for (Map.Entry<VolumeClaim, BoundPath> each : missingPaths.entrySet()) {
+                BoundPath path = each.getValue();
+                Path directory = paths.staging()
+                        .open(
+                                stagingId(operation),
+                                each.getKey().getName(),
+                                paths.checkpoints().location(path));
+                stagedPaths.put(directory, each.getKey());
+                AtomicFiles.deleteTree(directory.resolve(HostPathStaging.TREE));
+                TreeMirror mirror = open.register(new TreeMirror(path.asTree(), directory, InstantSource.system()));
+                total = total.plus(begin(mirror, path));
+                copiers.add(mirror::pass);
+            }
+            passes.run(total, VolumePasses.inTurn(copiers));
             passes.requireNoWriters(true);
+            for (Map.Entry<Path, VolumeClaim> each : stagedPaths.entrySet()) {
+                paths.checkpoints()
+                        .add(each.getValue(), operation.getCheckpoint().getId(), each.getKey());
+            }
             for (Map.Entry<Path, List<Volume>> each : byDirectory.entrySet()) {
                 for (Volume volume : each.getValue()) {
                     volumes.get()
@@ -94,7 +131,7 @@ final class CheckpointTaker implements VolumeWorker {
         } catch (IOException e) {
             if (!Thread.currentThread().isInterrupted()) {
                 // At once, because a manager on a full disk cannot commit the failure.
-                for (Path directory : byDirectory.keySet()) {
+                for (Path directory : Sets.union(byDirectory.keySet(), stagedPaths.keySet())) {
                     AtomicFiles.deleteTree(directory);
                 }
             }
@@ -122,15 +159,11 @@ final class CheckpointTaker implements VolumeWorker {
         }
     }
 
-    private static void pass(List<TreeMirror> mirrors, boolean last, Consumer<TreeSize> progress) throws IOException {
-        AtomicReference<TreeSize> done = new AtomicReference<>(new TreeSize(0, 0));
-        for (TreeMirror mirror : mirrors) {
-            TreeSize before = Objects.requireNonNull(done.get());
-            mirror.pass(last, size -> {
-                TreeSize sum = new TreeSize(before.bytes() + size.bytes(), before.files() + size.files());
-                done.set(sum);
-                progress.accept(sum);
-            });
+    private static TreeSize begin(TreeMirror mirror, BoundPath path) throws IOException {
+        TreeSize size = mirror.begin();
+        if (path.isMountPoint()) {
+            TreeMirror.requireSpace(path.real(), size, "free up space in " + path.real() + ", which a restore needs");
         }
+        return size;
     }
 }

@@ -5,6 +5,7 @@ import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.EngineException;
 import io.skep.common.SpaceShortageException;
 import io.skep.control.model.DumpFailure;
+import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.Volume;
@@ -19,6 +20,7 @@ import io.skep.wire.VolumeReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -40,6 +42,7 @@ final class EngineVolumeOperator implements VolumeOperator {
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
+    private final ClaimedPaths paths;
     private final EngineVolumeJobs jobs;
     private final TaskImages images;
     private final Path volumesDirectory;
@@ -64,6 +67,12 @@ final class EngineVolumeOperator implements VolumeOperator {
         this.jobs = jobs;
         this.images = images;
         this.claims = claims;
+        this.paths = new ClaimedPaths(
+                Objects.requireNonNull(volumesDirectory.getParent()),
+                () -> containers.get().all().stream()
+                        .map(Container::record)
+                        .filter(VolumeUsers::isRunning)
+                        .toList());
         this.volumes = volumes;
         this.users = () -> new VolumeUsers(containers.get(), volumes.get());
     }
@@ -74,12 +83,12 @@ final class EngineVolumeOperator implements VolumeOperator {
             case RECEIVE ->
                 operation.getReceive().getRelayId().isEmpty()
                         ? () -> {}
-                        : new MoveTarget(operation, context, volumes, users);
+                        : new MoveTarget(operation, context, volumes, users, paths);
             case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
             case JOB -> jobs.worker(operation, context, claims);
             case PULL -> () -> pull(operation.getPull());
-            case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context));
-            case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users);
+            case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context), paths);
+            case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users, paths);
             case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
             case RENAME -> new VolumeRenamer(operation, volumes, users);
             case REPLICA -> new ReplicaConverter(operation, replicas, passes(operation, context));
@@ -91,7 +100,7 @@ final class EngineVolumeOperator implements VolumeOperator {
     }
 
     private VolumePasses passes(VolumeOperation operation, Context context) {
-        return new VolumePasses(operation, context, volumes, users, claims);
+        return new VolumePasses(operation, context, volumes, users, claims, paths);
     }
 
     private void pull(VolumeOperation.Pull pull) throws IOException, InterruptedException {
@@ -109,7 +118,7 @@ final class EngineVolumeOperator implements VolumeOperator {
     }
 
     private void discardCheckpoint(VolumeOperation operation) throws IOException {
-        for (VolumeClaim claim : operation.getVolumesList()) {
+        for (VolumeClaim claim : ClaimedPaths.volumes(operation)) {
             Volume volume = volumes.get().find(claim.getName());
             if (volume != null) {
                 volumes.get().checkpoints().discard(volume, operation.getDiscardCheckpoint()::equals);
@@ -117,6 +126,9 @@ final class EngineVolumeOperator implements VolumeOperator {
             if (!operation.getDiscardKeptSuffix().isEmpty()) {
                 volumes.get().checkpoints().discardReplaced(claim.getName(), operation.getDiscardKeptSuffix());
             }
+        }
+        for (VolumeClaim claim : ClaimedPaths.all(operation)) {
+            paths.checkpoints().discard(claim, operation.getDiscardCheckpoint());
         }
         // Btrfs frees the space only with its next commit, and a copy may be waiting for it.
         DiskSync.fileSystem(volumesDirectory);
@@ -171,6 +183,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             return VolumeReport.newBuilder()
                     .setState(VolumeReport.State.SUCCEEDED)
                     .setSnapshot(worker.snapshot())
+                    .addAllSetAside(worker.setAside())
                     .addAllUnrestoredVolumes(worker.unrestoredVolumes())
                     .build();
         } catch (IOException | TaskFailure | RuntimeException e) {
@@ -225,6 +238,10 @@ final class EngineVolumeOperator implements VolumeOperator {
                 () -> clean(staging -> {
                     if (staging.retain(staged)) {
                         CLEANUP.execute(() -> clean(VolumeStaging::emptyTrash));
+                    }
+                    List<Path> ended = paths.staging().endedApartFrom(staged);
+                    if (!ended.isEmpty()) {
+                        CLEANUP.execute(() -> clean(_ -> paths.staging().delete(ended)));
                     }
                 }),
                 CLEANUP);

@@ -8,6 +8,7 @@ import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.HostPath;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.wire.VolumeClaim;
@@ -19,15 +20,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Reads the volumes of a move, a checkpoint or a conversion: repeatedly while their tasks run, and once more after they
- * have stopped.
+ * Reads the volumes and host paths of a move, a checkpoint or a conversion: repeatedly while their tasks run, and once
+ * more after they have stopped.
  */
 final class VolumePasses {
     /** Passes are repeated until one is this short or hardly shorter than the one before. */
@@ -43,6 +47,7 @@ final class VolumePasses {
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
+    private final ClaimedPaths paths;
     private final CountDownLatch tasksStopped = new CountDownLatch(1);
     private final VolumeProgress.Builder progress = VolumeProgress.newBuilder();
     private long reportedNanos;
@@ -57,7 +62,9 @@ final class VolumePasses {
             VolumeOperator.Context context,
             Supplier<Volumes> volumes,
             Supplier<VolumeUsers> users,
-            TaskVolumes claims) {
+            TaskVolumes claims,
+            ClaimedPaths paths) {
+        this.paths = paths;
         this.operation = operation;
         this.context = context;
         this.volumes = volumes;
@@ -78,11 +85,37 @@ final class VolumePasses {
     /** Returns the volumes, after checking that they can be copied. */
     List<Volume> requireVolumes() throws TaskFailure, IOException {
         List<Volume> found = new ArrayList<>();
-        for (VolumeClaim claim : operation.getVolumesList()) {
+        for (VolumeClaim claim : ClaimedPaths.volumes(operation)) {
             found.add(require(claim));
         }
         requireNoWriters(false);
         return found;
+    }
+
+    /** Returns the outermost host paths, after checking that they can be copied. */
+    Map<VolumeClaim, BoundPath> requirePaths() throws IOException, InterruptedException {
+        for (VolumeClaim claim : ClaimedPaths.all(operation)) {
+            HostPathCheck.require(claim);
+            if (!HostPath.of(claim.getHostPath()).exists()) {
+                throw new IOException(claim.getHostPath() + " does not exist; check that its disk is mounted");
+            }
+        }
+        return paths.resolve(operation);
+    }
+
+    /** Returns a copier that runs several in turn, and adds up their progress. */
+    static Copier inTurn(List<Copier> copiers) {
+        return (last, progress) -> {
+            AtomicReference<TreeSize> done = new AtomicReference<>(new TreeSize(0, 0));
+            for (Copier copier : copiers) {
+                TreeSize before = Objects.requireNonNull(done.get());
+                copier.pass(last, size -> {
+                    TreeSize sum = before.plus(size);
+                    done.set(sum);
+                    progress.accept(sum);
+                });
+            }
+        };
     }
 
     static SortedMap<String, Path> roots(List<Volume> volumes) {
@@ -98,6 +131,8 @@ final class VolumePasses {
         report(VolumeReport.State.READY);
         tasksStopped.await();
         requireNoWriters(true);
+        // A disk may have been unmounted since the first pass.
+        var _ = requirePaths();
         pass(copier, true);
     }
 
@@ -121,10 +156,14 @@ final class VolumePasses {
     /** The hold stops only tasks, and only those that the managers know to be running. */
     void requireNoWriters(boolean includingTasks) throws IOException {
         for (VolumeClaim claim : operation.getVolumesList()) {
-            for (ContainerRecord container : users.get().running(claim.getName(), MountPoint::getWritable)) {
+            boolean isVolume = claim.getHostPath().isEmpty();
+            for (ContainerRecord container : isVolume
+                    ? users.get().running(claim.getName(), MountPoint::getWritable)
+                    : paths.users(claim, MountPoint::getWritable)) {
                 if (includingTasks || !VolumeUsers.isTask(container)) {
-                    throw new IOException("container " + VolumeUsers.name(container) + " writes to volume "
-                            + claim.getName() + "; stop it, and start the "
+                    throw new IOException("container " + VolumeUsers.name(container) + " writes to "
+                            + (isVolume ? "volume " + claim.getName() : claim.getHostPath())
+                            + "; stop it, and start the "
                             + (operation.hasSend() ? "move" : operation.hasReplica() ? "conversion" : "update")
                             + " again");
                 }

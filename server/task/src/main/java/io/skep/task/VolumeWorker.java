@@ -23,6 +23,11 @@ interface VolumeWorker extends AutoCloseable {
         return List.of();
     }
 
+    /** Returns where the target of a move keeps earlier files of its host paths. */
+    default List<String> setAside() {
+        return List.of();
+    }
+
     /**
      * Closes its connections. Called after the outcome is reported, so that the managers get it before the peer's
      * connection error.

@@ -4,6 +4,7 @@ import io.skep.apitypes.json.JsonName;
 import io.skep.apitypes.json.OmitEmpty;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param attempt the number of the attempt
  * @param retention how long the source keeps its copy, in nanoseconds
  * @param progress of the copy
+ * @param hostPaths the paths of those volumes that are host paths, by name; the source keeps these for good
+ * @param setAside where the target keeps earlier files of the host paths
  */
 public record MoveDetails(
         @OmitEmpty String version,
@@ -36,7 +39,9 @@ public record MoveDetails(
         Instant phaseStartedAt,
         long attempt,
         long retention,
-        Progress progress) {
+        Progress progress,
+        @OmitEmpty Map<String, String> hostPaths,
+        @OmitEmpty List<String> setAside) {
     public boolean hasEnded() {
         return phase == Phase.COMPLETED || phase == Phase.FAILED || phase == Phase.CANCELLED;
     }

@@ -226,6 +226,15 @@ public enum SkepLabel {
             "mount targets, separated by commas",
             "pins and [backs up](../operations/volume-backups.md#binds-and-the-volumes-of-an-image) these"
                     + " binds and anonymous or image volumes"),
+    DATA_MOUNTS(
+            "io.skep.data.mounts",
+            List.of(SERVICE),
+            USER,
+            7,
+            OPERATOR,
+            "mount targets, separated by commas",
+            "treats these binds [like pinned volumes](../guides/storage.md#absolute-bind-mounts): backed up, copied by"
+                    + " safe updates and moved by drains"),
     FILES(
             "io.skep.files",
             List.of(LabelTarget.VOLUME),

@@ -29,7 +29,7 @@ final class VolumeAdoptCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(paramLabel = "NAME", description = "Volume name")
+    @Parameters(paramLabel = "NAME", description = "Volume name or host path")
     private String name = "";
 
     @Option(names = "--node", paramLabel = "NODE", required = true, description = "Node whose copy to use")
@@ -41,10 +41,9 @@ final class VolumeAdoptCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        VolumeOwnership response = daemon.api()
-                .call(VolumeRoutes.ADOPT
-                        .at(VolumeCommand.checkedName(name))
-                        .withBody(new VolumeOwnership.Adoption(node)));
+        name = VolumeNames.resolve(daemon.api(), name);
+        VolumeOwnership response =
+                daemon.api().call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node)));
         terminal.out().println("Volume " + name + " is pinned to node " + printable(response.node()) + ".");
         VolumeCommand.printStaleCopies(terminal, name, response.staleCopies());
         return CommandLine.ExitCode.OK;

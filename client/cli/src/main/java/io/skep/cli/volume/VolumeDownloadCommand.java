@@ -57,9 +57,8 @@ final class VolumeDownloadCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         ApiClient api = source.api();
         try (EngineConnection connection = api.connect()) {
-            RouteCall<?, ?, ?> call = VolumeFileRoutes.DOWNLOAD
-                    .at(VolumeCommand.checkedName(source.name()))
-                    .withQuery(source.file(path));
+            RouteCall<?, ?, ?> call =
+                    VolumeFileRoutes.DOWNLOAD.at(source.name()).withQuery(source.file(path));
             ApiExchange response = api.stream(connection, ApiRequest.of(call));
             if (destination.equals("-")) {
                 copy(response, new FileOutputStream(FileDescriptor.out));
@@ -75,7 +74,7 @@ final class VolumeDownloadCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private Path file(boolean archive) {
+    private Path file(boolean archive) throws IOException {
         Path given = Path.of(destination);
         if (!Files.isDirectory(given) && !destination.endsWith("/")) {
             return given;

@@ -6,6 +6,7 @@ import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.files.DirectoryPage;
 import io.skep.http.ApiClient;
+import java.io.IOException;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -16,7 +17,7 @@ final class VolumeFileOptions {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "Volume name")
+    @Parameters(index = "0", paramLabel = "NAME", description = "Volume name or host path")
     private String name = "";
 
     @Option(
@@ -46,7 +47,8 @@ final class VolumeFileOptions {
         return daemon.api();
     }
 
-    String name() {
+    String name() throws IOException {
+        name = VolumeNames.resolve(api(), name);
         return name;
     }
 

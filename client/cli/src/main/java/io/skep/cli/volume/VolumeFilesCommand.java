@@ -48,10 +48,8 @@ final class VolumeFilesCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         String after = "";
         do {
-            JsonView json = source.api()
-                    .json(VolumeFileRoutes.LIST
-                            .at(VolumeCommand.checkedName(source.name()))
-                            .withQuery(source.page(path, after)));
+            JsonView json =
+                    source.api().json(VolumeFileRoutes.LIST.at(source.name()).withQuery(source.page(path, after)));
             VolumeFileList page = VolumeFileRoutes.LIST.response().read(json);
             if (format.isJson()) {
                 terminal.printJson(json);

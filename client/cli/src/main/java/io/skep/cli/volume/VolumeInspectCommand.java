@@ -28,7 +28,10 @@ final class VolumeInspectCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(arity = "1..*", paramLabel = "NAME", description = "Volume name; each is printed on one line")
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "NAME",
+            description = "Volume name or host path; each is printed on one line")
     private List<String> names = List.of();
 
     VolumeInspectCommand(CommandContext terminal) {
@@ -40,7 +43,7 @@ final class VolumeInspectCommand implements Callable<Integer> {
         for (String name : names) {
             terminal.printJson(daemon.api()
                     .json(VolumeRoutes.INSPECT
-                            .at(VolumeCommand.checkedName(name))
+                            .at(VolumeNames.resolve(daemon.api(), name))
                             .withQuery(new VolumeDetails.Query(true))));
         }
         return CommandLine.ExitCode.OK;

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "move",
         description = {
-            "Move a pinned volume and its tasks to another node.",
+            "Move a pinned volume or a host path, and its tasks, to another node.",
             "The data is copied while the tasks run, and they stop only for the last changes. The other pinned volumes"
                     + " of these tasks move too. The move continues if this command is interrupted; repeat the command"
                     + " to follow it again.",
@@ -47,7 +48,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(paramLabel = "NAME", description = "Volume name")
+    @Parameters(paramLabel = "NAME", description = "Volume name or host path")
     private String name = "";
 
     @Option(names = "--to", paramLabel = "NODE", description = "Node to move the volume to")
@@ -77,9 +78,9 @@ final class VolumeMoveCommand implements Callable<Integer> {
         if (cancel ? !node.isEmpty() || keep != null || detach : node.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "specify either --to NODE, or --cancel alone");
         }
-        String volume = VolumeCommand.checkedName(name);
+        name = VolumeNames.resolve(daemon.api(), name);
         if (cancel) {
-            MoveDetails move = daemon.api().call(VolumeMoveRoutes.CANCEL.at(volume));
+            MoveDetails move = daemon.api().call(VolumeMoveRoutes.CANCEL.at(name));
             terminal.out()
                     .println("Cancelled the move. " + volumes(move, "Volume", " stays", " stay") + " on node "
                             + printable(move.from()) + ".");
@@ -87,7 +88,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
         }
         MoveDetails.Request request =
                 new MoveDetails.Request(node, keep == null ? null : TimeUnit.NANOSECONDS.convert(keep));
-        MoveDetails move = daemon.api().call(VolumeMoveRoutes.START.at(volume).withBody(request));
+        MoveDetails move = daemon.api().call(VolumeMoveRoutes.START.at(name).withBody(request));
         terminal.out()
                 .println("Moving " + volumes(move, "volume", "", "") + " from " + printable(move.from()) + " to "
                         + printable(move.to()) + ".");
@@ -95,7 +96,11 @@ final class VolumeMoveCommand implements Callable<Integer> {
     }
 
     private static String volumes(MoveDetails move, String noun, String singular, String plural) {
-        List<String> names = move.volumes().stream().map(JsonFields::printable).toList();
+        List<String> names = move.volumes().stream()
+                .map(each -> move.hostPaths().getOrDefault(each, each))
+                .distinct()
+                .map(JsonFields::printable)
+                .toList();
         return names.size() == 1
                 ? noun + " " + names.getFirst() + singular
                 : noun + "s " + String.join(", ", names) + plural;
@@ -131,12 +136,21 @@ final class VolumeMoveCommand implements Callable<Integer> {
                     + source + ".");
         }
         terminal.out().println("Moved " + volumes(move, "volume", "", "") + " to " + printable(move.to()) + ".");
-        if (move.retention() > 0) {
+        for (String kept : move.setAside()) {
+            terminal.out().println("Node " + printable(move.to()) + " keeps earlier files in " + printable(kept) + ".");
+        }
+        for (String path : new TreeSet<>(move.hostPaths().values())) {
+            terminal.out()
+                    .println("Node " + source + " keeps the old files in " + printable(path)
+                            + "; Skep does not delete them.");
+        }
+        if (move.retention() > 0 && move.volumes().size() > move.hostPaths().size()) {
             Instant expiry = move.phaseStartedAt().plusNanos(move.retention());
             terminal.out()
                     .println("Node " + source + " keeps the old data until " + expiry.truncatedTo(ChronoUnit.SECONDS)
                             + ". To delete it now:");
             move.volumes().stream()
+                    .filter(each -> !move.hostPaths().containsKey(each))
                     .map(JsonFields::printable)
                     .forEach(each -> terminal.out().println("  skep volume rm " + each + " --node " + source));
         }

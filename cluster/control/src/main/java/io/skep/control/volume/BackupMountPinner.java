@@ -17,18 +17,22 @@ import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the label {@link SkepLabel#BACKUP_MOUNTS}: copies it to a service's tasks, so that it restarts none, and
- * creates and removes the records of binds.
+ * Applies the labels {@link SkepLabel#BACKUP_MOUNTS} and {@link SkepLabel#DATA_MOUNTS}: copies them to a service's
+ * tasks, so that they restart none, and creates and removes the records of binds.
  *
  * <p>A bind gets its record once a task has started with it, which shows the node that has the data, and only while all
  * tasks are on that node. It ignores the transaction's budget, because {@link VolumePinner} must not get ahead of it.
  */
 public final class BackupMountPinner implements Loop {
+    private static final List<String> LABELS = List.of(SkepLabel.BACKUP_MOUNTS.key(), SkepLabel.DATA_MOUNTS.key());
+
     private final IdSource ids;
     private final Set<String> relabelledServices = new TreeSet<>();
     private final Set<String> servicesToCheck = new TreeSet<>();
@@ -42,20 +46,28 @@ public final class BackupMountPinner implements Loop {
     }
 
     private static List<NamedMount> binds(Service service) {
-        return service.getSpec().getAnnotations().containsLabels(SkepLabel.BACKUP_MOUNTS.key())
+        return isLabelled(service.getSpec().getAnnotations())
                 ? NamedMount.of(service, 1).stream().filter(NamedMount::isBind).toList()
                 : List.of();
     }
 
-    private static String label(Annotations service) {
-        return service.getLabelsOrDefault(SkepLabel.BACKUP_MOUNTS.key(), "");
+    private static boolean isLabelled(Annotations service) {
+        return service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())
+                || service.containsLabels(SkepLabel.DATA_MOUNTS.key());
+    }
+
+    private static Map<String, String> labels(Annotations service) {
+        Map<String, String> labels = new TreeMap<>();
+        LABELS.forEach(key -> labels.put(key, service.getLabelsOrDefault(key, "")));
+        labels.values().removeIf(String::isEmpty);
+        return labels;
     }
 
     @Override
     public void observe(Event<?> event, ClusterState state) {
         if (event.before() instanceof Service before && event.after() instanceof Service after) {
-            if (!label(before.getSpec().getAnnotations())
-                    .equals(label(after.getSpec().getAnnotations()))) {
+            if (!labels(before.getSpec().getAnnotations())
+                    .equals(labels(after.getSpec().getAnnotations()))) {
                 relabelledServices.add(after.getId());
                 servicesToCheck.add(after.getId());
             }
@@ -72,7 +84,7 @@ public final class BackupMountPinner implements Loop {
     }
 
     private void check(Task task) {
-        if (task.getServiceAnnotations().containsLabels(SkepLabel.BACKUP_MOUNTS.key())) {
+        if (isLabelled(task.getServiceAnnotations())) {
             servicesToCheck.add(task.getServiceId());
         }
     }
@@ -81,8 +93,11 @@ public final class BackupMountPinner implements Loop {
     public void act(Transaction transaction, Instant now) {
         for (String name : unlistedBinds) {
             VolumeRecord volume = transaction.state().volumes().get(name);
-            // A restore must not be cut off, so its record stays until "skep volume rm".
-            if (volume != null && !volume.getHostPath().isEmpty() && !volume.hasHold()) {
+            // A restore or a safe update must not be cut off, so its record stays until "skep volume rm".
+            if (volume != null
+                    && !volume.getHostPath().isEmpty()
+                    && !volume.hasHold()
+                    && !VolumeRecords.isReserved(volume)) {
                 transaction.remove(Kind.VOLUME, name);
             }
         }
@@ -102,15 +117,12 @@ public final class BackupMountPinner implements Loop {
 
     /** Includes the terminated tasks, of which the latest may have a slot's anonymous volume. */
     private static void relabel(Transaction transaction, Service service) {
-        String label = label(service.getSpec().getAnnotations());
+        Map<String, String> labels = labels(service.getSpec().getAnnotations());
         for (Task task : List.copyOf(transaction.state().tasksOfService(service.getId()))) {
-            if (!label(task.getServiceAnnotations()).equals(label)) {
+            if (!labels(task.getServiceAnnotations()).equals(labels)) {
                 Task.Builder changed = task.toBuilder();
-                if (label.isEmpty()) {
-                    changed.getServiceAnnotationsBuilder().removeLabels(SkepLabel.BACKUP_MOUNTS.key());
-                } else {
-                    changed.getServiceAnnotationsBuilder().putLabels(SkepLabel.BACKUP_MOUNTS.key(), label);
-                }
+                LABELS.forEach(changed.getServiceAnnotationsBuilder()::removeLabels);
+                changed.getServiceAnnotationsBuilder().putAllLabels(labels);
                 transaction.put(Kind.TASK, changed.build());
             }
         }
@@ -127,11 +139,16 @@ public final class BackupMountPinner implements Loop {
                         && NamedMount.of(task).stream()
                                 .anyMatch(mount -> mount.name().equals(bind.name())))
                 .toList();
-        List<String> nodeIds = tasks.stream().map(Task::getNodeId).distinct().toList();
+        boolean stopped = tasks.isEmpty()
+                && ManagedBinds.lists(
+                        service.getSpec().getAnnotations(), bind.mount().getTarget());
+        List<String> nodeIds = stopped
+                ? HostPathMoves.lastNodes(state, service, bind.hostPath())
+                : tasks.stream().map(Task::getNodeId).distinct().toList();
         Node node = nodeIds.size() == 1 ? state.nodes().get(nodeIds.getFirst()) : null;
         if (node == null
                 || NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS
-                || tasks.stream().noneMatch(VolumeEnforcer::hasRun)) {
+                || (!stopped && tasks.stream().noneMatch(VolumeEnforcer::hasRun))) {
             return;
         }
         VolumeRecord volume = VolumeRecord.newBuilder()

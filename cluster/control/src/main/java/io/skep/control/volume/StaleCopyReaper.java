@@ -104,11 +104,11 @@ public final class StaleCopyReaper implements Loop {
         }
     }
 
-    /** Sets when the copy on a node, if there is one, is deleted. */
+    /** Sets when the copy on a node, if there is one, is deleted. That of a host path is the owner's, and stays. */
     static VolumeRecord withExpiry(VolumeRecord volume, String nodeId, Instant expiry) {
         VolumeRecord.Builder next = volume.toBuilder();
         for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
-            if (copy.getNodeId().equals(nodeId)) {
+            if (copy.getNodeId().equals(nodeId) && volume.getHostPath().isEmpty()) {
                 copy.setExpiresAt(ProtoTimes.timestamp(expiry)).clearDeleting();
             }
         }

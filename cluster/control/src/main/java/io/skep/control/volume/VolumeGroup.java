@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,6 +95,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
                 if (volumes.put(volume.getName(), volume) != null) {
                     continue;
                 }
+                open.addAll(HostPathMoves.overlapping(state, volume));
                 for (Task task : withNetworkGroups(tasksByVolume.getOrDefault(volume.getName(), List.of()))) {
                     if (tasks.put(task.getId(), task) == null) {
                         VolumePlacement.of(state, task).volumes().stream()
@@ -126,13 +128,16 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
     String obstacle(ClusterState state) {
         for (VolumeRecord volume : volumes) {
             String name = volume.getName();
+            String ofPath = volume.getHostPath().isEmpty() ? null : HostPathMoves.obstacle(state, volume);
             if (VolumeRecords.isMoving(volume)) {
                 return "volume " + name + " is already being moved to "
                         + VolumeRecords.nodeName(state, volume.getMove().getTargetId())
                         + "; wait, or run \"skep volume move " + name + " --cancel\"";
-            } else if (!volume.getHostPath().isEmpty()) {
-                return "Skep does not move the host path " + volume.getHostPath()
-                        + "; back it up, and run \"skep volume restore " + name + " --to NODE\"";
+            } else if (ofPath != null) {
+                return ofPath;
+            } else if (isReplicated() && !volume.getHostPath().isEmpty()) {
+                return "replicated volumes cannot move together with the host path " + volume.getHostPath()
+                        + "; copy it into a volume with \"skep volume import\"";
             } else if (Replicas.isConverting(volume)) {
                 return "volume " + name + " is being converted; try again afterwards";
             } else if (isReplicated() && !Replicas.isReplicated(volume)) {
@@ -154,6 +159,20 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
         }
         String unsupported = unsupported(source);
         return unsupported == null ? null : "its node " + DisplayFormat.name(source) + " " + unsupported;
+    }
+
+    /** Like {@link #obstacle}, for a move that no command has asked for. */
+    @Nullable
+    String drainObstacle(ClusterState state) {
+        return volumes.stream()
+                .filter(volume -> !volume.getHostPath().isEmpty())
+                .flatMap(volume -> Stream.ofNullable(HostPathMoves.drainObstacle(state, volume)))
+                .findFirst()
+                .orElseGet(() -> obstacle(state));
+    }
+
+    private boolean hasHostPath() {
+        return volumes.stream().anyMatch(volume -> !volume.getHostPath().isEmpty());
     }
 
     /** Returns why a node cannot take the volumes and their tasks, or null. */
@@ -182,7 +201,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
                 }
                 if (copy.getDeleting()) {
                     return "it is still deleting its old copy of volume " + volume.getName() + "; try again shortly";
-                } else if (!copy.hasExpiresAt()) {
+                } else if (!copy.hasExpiresAt() && volume.getHostPath().isEmpty()) {
                     return "it has another copy of volume " + volume.getName() + "; delete that with \"skep volume rm "
                             + volume.getName() + " --node " + ShellWords.quote(DisplayFormat.name(target))
                             + "\"";
@@ -193,10 +212,13 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
         return misfit == null ? null : misfit + "; change the service, or choose another node";
     }
 
-    private static @Nullable String unsupported(Node node) {
+    private @Nullable String unsupported(Node node) {
         if (!NodeCapabilities.isSkep(node)) {
             return "runs Docker Engine, and a move needs Skep on both nodes; copy the data yourself and run"
                     + " \"skep volume adopt\"";
+        }
+        if (hasHostPath() && NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES) {
+            return "runs a Skep version that cannot move host paths; upgrade it";
         }
         return NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES
                 ? "runs a Skep version without volume moves; upgrade it"
@@ -209,6 +231,10 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
 
     /** Writes a new move into the records. */
     void start(Transaction transaction, Instant now, VolumeMove.Builder move) {
+        if (hasHostPath()) {
+            // An older leader would let the source's directory expire. obstacle() has checked the managers.
+            var _ = NodeCapabilities.useLevel(transaction, FeatureLevel.DATA_ACTIVITIES);
+        }
         boolean draining = isDrained(transaction.state().nodes().get(sourceId));
         // Tasks that a drain has stopped do not start there again.
         boolean tasksStay = !draining

@@ -80,7 +80,8 @@ public final class VolumePlacement {
         // Slot 0 of a job has no volume of its own, but the other slots do.
         Task sample = task.getSlot() == 0 ? task.toBuilder().setSlot(1).build() : task;
         return NamedMount.of(sample).stream()
-                .anyMatch(mount -> mount.perSlot() || state.volumes().get(mount.name()) != null);
+                        .anyMatch(mount -> mount.perSlot() || state.volumes().get(mount.name()) != null)
+                || !HostPathMoves.around(state, task).isEmpty();
     }
 
     /** Returns the records of the task's volumes. */
@@ -227,6 +228,13 @@ public final class VolumePlacement {
                         new Hint("use it", "skep volume adopt " + arguments));
             }
         }
+        for (VolumeRecord moved : HostPathMoves.around(state, task)) {
+            if (!volumes.contains(moved)
+                    && (VolumeRecords.hasStaleCopy(moved, nodeId)
+                            || (moved.hasHold() && moved.getNodeId().equals(nodeId)))) {
+                return leftBehind(moved, VolumeRecords.nodeName(state, nodeId));
+            }
+        }
         for (VolumeRecord volume : volumes) {
             for (Task other : state.tasksOfVolume(volume.getName())) {
                 if (isOutgoingWriter(volume, other, nodeId)) {
@@ -241,6 +249,22 @@ public final class VolumePlacement {
             }
         }
         return null;
+    }
+
+    private VolumeObstacle leftBehind(VolumeRecord moved, String node) {
+        String subject = DataRecords.title(moved.getHostPath());
+        return moved.hasHold()
+                ? new VolumeObstacle(
+                        WaitingReason.VOLUME_HELD,
+                        subject + " is held: " + moved.getHold().getReason())
+                : new VolumeObstacle(
+                        WaitingReason.VOLUME_STALE_COPY,
+                        "node " + node + " has only old files of " + subject + ", whose data is on node "
+                                + VolumeRecords.ownerName(state, moved),
+                        new Hint("let the service run on that node", ""),
+                        new Hint(
+                                "allow it to use the old files",
+                                "skep volume rm " + moved.getName() + " --node " + ShellWords.quote(node)));
     }
 
     /**
@@ -279,9 +303,7 @@ public final class VolumePlacement {
     }
 
     private Hint move(VolumeRecord volume) {
-        if (!volume.getHostPath().isEmpty()) {
-            return restore(volume);
-        }
+
         Node owner = state.nodes().get(volume.getNodeId());
         return owner == null || NodeCapabilities.isSkep(owner)
                 ? new Hint("move the volume", "skep volume move " + volume.getName() + " --to NODE")

@@ -93,7 +93,8 @@ final class BackupMountsTest {
         MoveVolume.Builder move = MoveVolume.newBuilder()
                 .setName(BIND)
                 .setTargetId(first.getNodeId().equals("a") ? "b" : "a");
-        assertThat(cluster.rejection(Command.newBuilder().setMoveVolume(move))).contains("does not move the host path");
+        assertThat(cluster.rejection(Command.newBuilder().setMoveVolume(move)))
+                .contains("cannot move host paths; upgrade it");
         cluster.setNodeState(first.getNodeId(), NodeStatus.State.DOWN);
         settle();
         assertThat(cluster.running(APP)).noneMatch(task -> !task.getNodeId().equals(first.getNodeId()));

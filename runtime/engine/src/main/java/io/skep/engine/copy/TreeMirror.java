@@ -6,6 +6,7 @@ import io.skep.linux.OpenDirectory;
 import io.skep.linux.OpenFile;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.SortedMap;
@@ -26,7 +27,7 @@ public final class TreeMirror implements Closeable {
     /**
      * Creates a mirror.
      *
-     * @param roots the directories, by the names of their copies
+     * @param roots the directories or files, by the names of their copies
      * @param directory an empty directory for the copies; nothing else may write to it
      * @param clock the host's clock, from which the kernel sets file times
      */
@@ -37,7 +38,7 @@ public final class TreeMirror implements Closeable {
         this.space = new SpaceGuard(directory, "free up space on this node");
         this.copied = new TreeManifest(directory);
         var _ = copied.finish();
-        this.writer = new TreeWriter(directory, roots.keySet());
+        this.writer = new TreeWriter(directory, roots.keySet(), true);
     }
 
     /** Measures the trees, and checks that their copies fit. */
@@ -47,7 +48,17 @@ public final class TreeMirror implements Closeable {
         return size;
     }
 
+    /** Checks that a copy of this size could be copied back into a directory. */
+    public static void requireSpace(Path directory, TreeSize size, String advice) throws IOException {
+        new SpaceGuard(directory, advice).require(size.bytes());
+    }
+
     private boolean hasReflinks() throws IOException {
+        for (Path root : roots.values()) {
+            if (!Files.getAttribute(root, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"))) {
+                return false;
+            }
+        }
         try (OpenDirectory in = OpenDirectory.of(directory);
                 OpenFile original = in.createFile(".original");
                 OpenFile clone = in.createFile(".clone")) {

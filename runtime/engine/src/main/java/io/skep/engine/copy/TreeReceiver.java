@@ -1,5 +1,6 @@
 package io.skep.engine.copy;
 
+import com.google.common.io.Closer;
 import com.google.protobuf.ByteString;
 import io.skep.engine.record.TreeChange;
 import io.skep.engine.record.TreeVerdict;
@@ -8,6 +9,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -24,6 +27,7 @@ public final class TreeReceiver implements Closeable {
     private final RecordInput in;
     private final RecordOutput out;
     private final SpaceGuard space;
+    private final boolean fileRoots;
     private TreeManifest manifest;
 
     /**
@@ -33,6 +37,18 @@ public final class TreeReceiver implements Closeable {
      * @param names of the trees
      */
     public TreeReceiver(Path directory, Set<String> names, InputStream in, OutputStream out) throws IOException {
+        this(directory, names, false, in, out);
+    }
+
+    /** Creates a receiver of one tree, which may also be a single file. */
+    public static TreeReceiver ofDirectoryOrFile(Path directory, String name, InputStream in, OutputStream out)
+            throws IOException {
+        return new TreeReceiver(directory, Set.of(name), true, in, out);
+    }
+
+    private TreeReceiver(Path directory, Set<String> names, boolean fileRoots, InputStream in, OutputStream out)
+            throws IOException {
+        this.fileRoots = fileRoots;
         this.directory = directory;
         names.forEach(name -> roots.put(name, directory.resolve(name)));
         this.in = new RecordInput(in);
@@ -44,19 +60,45 @@ public final class TreeReceiver implements Closeable {
 
     /** Receives passes. Returns when the last one is on disk and verified. Needs a platform thread. */
     public void receive() throws IOException {
+        receive(List.of(this));
+    }
+
+    /**
+     * Like {@link #receive()}, for copies to several file systems over one connection. Their senders take turns in the
+     * same order, and each waits for a response at the end of its turn, so that no receiver reads another's data.
+     */
+    public static void receive(List<TreeReceiver> receivers) throws IOException {
+        try (Closer open = Closer.create()) {
+            List<TreeWriter> writers = new ArrayList<>();
+            for (TreeReceiver receiver : receivers) {
+                writers.add(
+                        open.register(new TreeWriter(receiver.directory, receiver.roots.keySet(), receiver.fileRoots)));
+                receiver.begin();
+            }
+            boolean last;
+            do {
+                last = true;
+                for (int i = 0; i < receivers.size(); i++) {
+                    last &= receivers.get(i).pass(writers.get(i));
+                }
+            } while (!last);
+        }
+    }
+
+    private void begin() throws IOException {
         long offeredBytes = in.read(TreeChange.parser()).getOffer().getBytes();
         space.require(Math.max(0, offeredBytes - TreeSize.of(roots).bytes()));
-        try (TreeWriter writer = new TreeWriter(directory, roots.keySet())) {
-            var _ = scan();
-            manifest.send(out);
-            TreeChange.PassEnd end;
-            do {
-                writer.awaitClockTick();
-                end = receivePass(writer);
-                writer.sync();
-                verify(end);
-            } while (!end.getLast());
-        }
+        var _ = scan();
+        manifest.send(out);
+    }
+
+    /** Returns whether it was the last pass. */
+    private boolean pass(TreeWriter writer) throws IOException {
+        writer.awaitClockTick();
+        TreeChange.PassEnd end = receivePass(writer);
+        writer.sync();
+        verify(end);
+        return end.getLast();
     }
 
     private TreeChange.PassEnd receivePass(TreeWriter writer) throws IOException {

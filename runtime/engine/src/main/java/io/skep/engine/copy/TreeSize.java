@@ -18,6 +18,10 @@ public record TreeSize(long bytes, long files) {
         return new TreeSize(counter.bytes, counter.files);
     }
 
+    public TreeSize plus(TreeSize other) {
+        return new TreeSize(bytes + other.bytes, files + other.files);
+    }
+
     /** Returns the share of an inode's disk space that falls to one of its names. */
     static long share(FileStatus status) {
         return status.allocatedBytes() / (status.isDirectory() ? 1 : Math.max(1, status.links()));

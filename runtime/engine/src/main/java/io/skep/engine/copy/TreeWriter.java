@@ -34,6 +34,7 @@ final class TreeWriter implements Closeable {
 
     private final Path directory;
     private final Set<String> roots;
+    private final boolean fileRoots;
     private final OpenDirectory top;
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment buffer = arena.allocate(BLOCK_BYTES);
@@ -54,8 +55,14 @@ final class TreeWriter implements Closeable {
     private long writtenBytes;
     private long writtenEnd;
 
-    /** @param roots the names of the directories that may be created in the directory */
-    TreeWriter(Path directory, Set<String> roots) throws IOException {
+    /**
+     * Creates a writer.
+     *
+     * @param roots the names of the directories that may be created in the directory
+     * @param fileRoots whether they may also be regular files
+     */
+    TreeWriter(Path directory, Set<String> roots, boolean fileRoots) throws IOException {
+        this.fileRoots = fileRoots;
         this.directory = directory;
         this.roots = roots;
         this.top = OpenDirectory.of(directory);
@@ -160,7 +167,8 @@ final class TreeWriter implements Closeable {
         TreeMetadata metadata = entry.getMetadata();
         int type = metadata.getMode() & FileStatus.TYPE_MASK;
         boolean isLink = !metadata.getHardLinkTo().isEmpty();
-        if (roots.contains(path) && (isLink || type != FileStatus.TYPE_DIRECTORY)) {
+        boolean fitsRoot = type == FileStatus.TYPE_DIRECTORY || (fileRoots && type == FileStatus.TYPE_REGULAR);
+        if (roots.contains(path) && (isLink || !fitsRoot)) {
             throw invalid("the root of a volume must be a directory");
         } else if (isLink) {
             link(in, validate(metadata.getHardLinkTo()));

@@ -18,6 +18,8 @@ import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** {@code /skep/volumes/{name}/move}: starts, follows and cancels the move of a volume. A Skep extension. */
 final class VolumeMoveEndpoints {
@@ -113,6 +115,11 @@ final class VolumeMoveEndpoints {
                         move.getProgress().getBytes(),
                         move.getProgress().getTotalBytes(),
                         move.getProgress().getFiles(),
-                        move.getProgress().getTotalFiles()));
+                        move.getProgress().getTotalFiles()),
+                move.getVolumesList().stream()
+                        .flatMap(volume -> Stream.ofNullable(state.volumes().get(volume.getName())))
+                        .filter(volume -> !volume.getHostPath().isEmpty())
+                        .collect(Collectors.toMap(VolumeRecord::getName, VolumeRecord::getHostPath)),
+                move.getSetAsideList());
     }
 }

@@ -1,0 +1,158 @@
+package io.skep.control.volume;
+
+import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.DataRecord;
+import io.skep.wire.DataUse;
+import io.skep.wire.Mount;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules for moving host paths. Each service has its own record of a path, so the records of overlapping paths move
+ * together. The source keeps its directory, which no task may then use.
+ */
+public final class HostPathMoves {
+    private HostPathMoves() {}
+
+    /** Returns whether the normalized path of a record is another path or lies above it. */
+    private static boolean contains(VolumeRecord volume, String path) {
+        return !volume.getHostPath().isEmpty() && (path + "/").startsWith(volume.getHostPath() + "/");
+    }
+
+    /** Returns the records of the same node whose host paths overlap with that of a record. */
+    static List<VolumeRecord> overlapping(ClusterState state, VolumeRecord volume) {
+        return volume.getHostPath().isEmpty()
+                ? List.of()
+                : state.volumes().values().stream()
+                        .filter(other -> other.getNodeId().equals(volume.getNodeId())
+                                && (contains(volume, other.getHostPath()) || contains(other, volume.getHostPath())))
+                        .toList();
+    }
+
+    /** Returns why a host path cannot leave its node, or null. */
+    static @Nullable String obstacle(ClusterState state, VolumeRecord volume) {
+        String path = volume.getHostPath();
+        DataRecord data = state.dataRecords().get(path);
+        if (!MountLabels.isReplaceable(path)) {
+            return path + " belongs to the host's system; copy it yourself, and run \"skep volume adopt "
+                    + volume.getName() + " --node NODE\"";
+        } else if (data != null && data.getShared()) {
+            return path + " is on a shared file system; to change the node, run \"skep volume adopt " + volume.getName()
+                    + " --node NODE\"";
+        } else if (!NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)) {
+            return "a manager runs a Skep version that cannot move the host path " + path + "; upgrade it";
+        }
+        for (Service service : users(state, volume)) {
+            for (Mount mount : mountsIn(volume, service)) {
+                if (state.volumes().get(BackupMounts.bindName(DisplayFormat.serviceName(service), mount.getSource()))
+                        == null) {
+                    return "service " + DisplayFormat.serviceName(service) + " also mounts " + mount.getSource()
+                            + ", and would keep the old files; "
+                            + (TaskStates.isGlobal(service)
+                                    ? "remove that mount"
+                                    : "to move it too, " + request(service, mount));
+                }
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns the services that use a host path on its node, running or stopped, by name. Reads all services. One of
+     * another stack that mounts a directory above it, such as a file manager, does not count.
+     */
+    public static List<Service> users(ClusterState state, VolumeRecord volume) {
+        return state.services().values().stream()
+                .filter(service -> !mountsIn(volume, service).isEmpty() && uses(state, service, volume.getNodeId()))
+                .sorted(Comparator.comparing(DisplayFormat::serviceName))
+                .toList();
+    }
+
+    private static List<Mount> mountsIn(VolumeRecord volume, Service service) {
+        return ManagedBinds.binds(service.getSpec().getTask())
+                .filter(mount -> contains(volume, MountLabels.normalized(mount.getSource()))
+                        || (StackUpdates.stackOf(service).equals(volume.getStack())
+                                && MountLabels.isReplaceable(mount.getSource())
+                                && volume.getHostPath().startsWith(MountLabels.normalized(mount.getSource()) + "/")))
+                .toList();
+    }
+
+    private static boolean uses(ClusterState state, Service service, String nodeId) {
+        return state.tasksOfService(service.getId()).stream()
+                        .anyMatch(task -> task.getNodeId().equals(nodeId) && !TaskStates.isTerminal(task))
+                || (!TaskStates.isJob(service)
+                        && ManagedBinds.binds(service.getSpec().getTask())
+                                .anyMatch(mount -> lastNodes(state, service, MountLabels.normalized(mount.getSource()))
+                                        .contains(nodeId)));
+    }
+
+    /** Returns the IDs of the nodes on which a stack's service has last written to a path. */
+    static List<String> lastNodes(ClusterState state, Service service, String path) {
+        return DataRecords.latestCopies(state, path).stream()
+                .filter(use -> use.getService().equals(DisplayFormat.serviceName(service)))
+                .map(DataUse::getNodeId)
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Returns why only the owner's command may move a host path, or null if a service has asked for drains to do so.
+     */
+    static @Nullable String drainObstacle(ClusterState state, VolumeRecord volume) {
+        boolean requested = state.services().values().stream()
+                .anyMatch(service -> NamedMount.of(service, 1).stream()
+                        .anyMatch(mount -> mount.name().equals(volume.getName())
+                                && ManagedBinds.lists(
+                                        service.getSpec().getAnnotations(),
+                                        mount.mount().getTarget())));
+        return requested
+                ? null
+                : "a drain moves the host path " + volume.getHostPath() + " only if the label "
+                        + SkepLabel.DATA_MOUNTS.key() + " lists its mount; add that, or run \"skep volume move "
+                        + volume.getName() + " --to NODE\"";
+    }
+
+    private static String request(Service service, Mount mount) {
+        return "deploy it with the label " + SkepLabel.DATA_MOUNTS.key() + "="
+                + ManagedBinds.with(service.getSpec().getAnnotations(), mount.getTarget());
+    }
+
+    /**
+     * Returns the moving or moved records whose paths a stack's task mounts without following them, such as that of a
+     * service that was added later.
+     */
+    static List<VolumeRecord> around(ClusterState state, Task task) {
+        if (task.getSpec().getContainer().getMountsCount() == 0
+                || state.volumes().size() == 0
+                || !task.getServiceAnnotations().containsLabels(VolumePinner.STACK_LABEL)) {
+            return List.of();
+        }
+        List<VolumeRecord> found = new ArrayList<>();
+        for (Mount mount : ManagedBinds.binds(task.getSpec()).toList()) {
+            // The data records serve as an index by path.
+            for (String path = MountLabels.normalized(mount.getSource());
+                    !path.isEmpty();
+                    path = path.substring(0, path.lastIndexOf('/'))) {
+                for (DataUse use : DataRecords.uses(state, path)) {
+                    VolumeRecord volume = DataRecords.pinning(state, path, use);
+                    if (volume != null && volume.hasMove()) {
+                        found.add(volume);
+                    }
+                }
+            }
+        }
+        return found;
+    }
+}

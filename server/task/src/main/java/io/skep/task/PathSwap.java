@@ -1,0 +1,116 @@
+package io.skep.task;
+
+import io.skep.engine.volume.VolumeStaging;
+import io.skep.linux.DiskSync;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Puts staged data in the place of a host path, and keeps what was there as {@code PATH + SUFFIX}. A mount point cannot
+ * be renamed, so it has that inside, as {@code PATH/SUFFIX}. The owner's files never enter a directory that Skep
+ * deletes.
+ */
+final class PathSwap {
+    private static final String SUFFIX = "\\.(replaced|failed)-\\d[-\\dTZ]*";
+
+    /** The entries of a mount point that are not the application's. */
+    private static final Pattern STAYING = Pattern.compile("lost\\+found|\\.skep-.*|" + SUFFIX);
+
+    private PathSwap() {}
+
+    /** Replaces a path durably. After a crash, the same call continues. */
+    static void replace(BoundPath bound, Path staged, String suffix) throws IOException {
+        Path path = bound.real();
+        if (bound.isMountPoint()) {
+            replaceEntries(path, staged, suffix);
+            return;
+        }
+        boolean vacant = Files.isDirectory(staged) && Files.isDirectory(path) && VolumeStaging.isEmpty(path);
+        if (Files.exists(path) && !vacant) {
+            rename(path, unused(path.resolveSibling(path.getFileName() + suffix)));
+        }
+        rename(staged, path);
+    }
+
+    /** Returns the name that staged data has once a mount point's former entries are out of the way. */
+    static Path installing(Path staged) {
+        return staged.resolveSibling(".skep-installing");
+    }
+
+    private static void replaceEntries(Path path, Path staged, String suffix) throws IOException {
+        Path installing = installing(staged);
+        if (!Files.exists(installing)) {
+            if (!Files.isDirectory(staged)) {
+                throw new IOException("the data is a file, and " + path + " is a mount point; unmount it first");
+            }
+            List<Path> former = entries(path, STAYING.asMatchPredicate().negate());
+            Path kept = path.resolve(suffix);
+            if (!former.isEmpty()) {
+                HostPathStaging.createPrivate(kept);
+                for (Path entry : former) {
+                    Files.move(entry, unused(kept.resolve(entry.getFileName())), StandardCopyOption.ATOMIC_MOVE);
+                }
+                DiskSync.directory(kept);
+                DiskSync.directory(path);
+            }
+            rename(staged, installing);
+        }
+        for (Path entry : entries(installing, _ -> true)) {
+            Path target = path.resolve(entry.getFileName());
+            if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
+                if (STAYING.matcher(String.valueOf(entry.getFileName())).matches()) {
+                    continue;
+                }
+                // Something has written it since an interrupted attempt.
+                HostPathStaging.createPrivate(path.resolve(suffix));
+                rename(target, unused(path.resolve(suffix).resolve(entry.getFileName())));
+            }
+            Files.move(entry, target, StandardCopyOption.ATOMIC_MOVE);
+        }
+        for (String attribute : List.of("unix:uid", "unix:gid", "unix:mode")) {
+            Files.setAttribute(path, attribute, Files.getAttribute(installing, attribute));
+        }
+        DiskSync.directory(path);
+    }
+
+    /** Returns all that has been set aside for a path, in order of name. */
+    static List<Path> setAside(BoundPath bound) throws IOException {
+        String name = bound.isMountPoint()
+                ? ""
+                : Pattern.quote(String.valueOf(bound.real().getFileName()));
+        return entries(bound.workDirectory(), Pattern.compile(name + SUFFIX).asMatchPredicate());
+    }
+
+    private static Path unused(Path first) {
+        Path path = first;
+        for (int count = 2; Files.exists(path, LinkOption.NOFOLLOW_LINKS); count++) {
+            path = first.resolveSibling(first.getFileName() + "-" + count);
+        }
+        return path;
+    }
+
+    static void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        DiskSync.directory(to.resolveSibling("."));
+        DiskSync.directory(from.resolveSibling("."));
+    }
+
+    /** Returns the sorted entries with matching names; none if the directory is missing. */
+    static List<Path> entries(Path directory, Predicate<String> names) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.filter(entry -> names.test(String.valueOf(entry.getFileName())))
+                    .sorted()
+                    .toList();
+        }
+    }
+}

@@ -122,7 +122,8 @@ final class FollowScheduler {
                 busy.stream().filter(step -> step.deployment() != null).count();
         // A former leader may have started the safe update; its result is known only at its end.
         toDeploy.stream()
-                .filter(stack -> !StackUpdates.isActive(state, stack.getId()))
+                .filter(stack ->
+                        !StackUpdates.isActive(state, stack.getId()) && FollowedStacks.blocker(state, stack) == null)
                 .sorted(Comparator.comparingLong(FollowedStack::getRevision))
                 .limit(DEPLOYMENTS_MAX - deployments)
                 .forEach(stack -> start(List.of(stack), stack.getDeployments(0)));

@@ -9,6 +9,7 @@ import io.skep.image.distribution.RegistryException;
 import io.skep.image.oci.OciPlatform;
 import io.skep.wire.ImageCandidate;
 import io.skep.wire.ImageCheck;
+import io.skep.wire.ImageVolumePaths;
 import io.skep.wire.NewerRelease;
 import io.skep.wire.Platform;
 import java.io.IOException;
@@ -16,6 +17,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -113,7 +116,7 @@ final class ImageSearch implements StrayTags.BuildTimes {
                 break;
             }
             if (!digest.isEmpty()) {
-                found.add(candidate(UpdatedImages.repository(watched.image()) + ":" + tag + "@" + digest));
+                found.add(withVolumes(candidate(UpdatedImages.repository(watched.image()) + ":" + tag + "@" + digest)));
                 suitable |= watched.missingPlatforms(found.getLast()).isEmpty();
             } else if (own && searched == 1) {
                 check.setError("the registry has no tag " + tag);
@@ -156,6 +159,19 @@ final class ImageSearch implements StrayTags.BuildTimes {
                         .limit(PLATFORMS_MAX)
                         .toList())
                 .build();
+    }
+
+    /** Also reads the volumes of the current image, once there is something to compare them with. */
+    private ImageCandidate withVolumes(ImageCandidate candidate) throws IOException, InterruptedException {
+        ImageVolumePaths volumes = candidate.hasVolumes()
+                ? candidate.getVolumes()
+                : Objects.requireNonNullElse(
+                        source.volumes(UpdatedImages.digest(candidate.getImage())),
+                        ImageVolumePaths.getDefaultInstance());
+        if (volumes.getPathsCount() > 0 && !check.hasCurrentVolumes()) {
+            Optional.ofNullable(source.volumes(check.getCurrentDigest())).ifPresent(check::setCurrentVolumes);
+        }
+        return candidate.toBuilder().setVolumes(volumes).build();
     }
 
     private static Platform platform(OciPlatform image) {

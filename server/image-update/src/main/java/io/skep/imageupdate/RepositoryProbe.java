@@ -53,6 +53,9 @@ final class RepositoryProbe {
         if (watched.isChecked() && last.hasNewerRelease()) {
             check.setNewerRelease(last.getNewerRelease());
         }
+        if (last.getImage().equals(watched.image()) && last.hasCurrentVolumes()) {
+            check.setCurrentVolumes(last.getCurrentVolumes());
+        }
         String denial = watched.ownerDenial();
         if (denial != null) {
             return check.setError(denial).build();

@@ -1,11 +1,13 @@
 package io.skep.imageupdate;
 
+import io.skep.common.ImageVolumeChange;
 import io.skep.image.distribution.RegistryException;
 import io.skep.image.distribution.Repository;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageConfig;
 import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.OciPlatform;
+import io.skep.wire.ImageVolumePaths;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -19,6 +21,9 @@ final class RepositoryReader {
     /** Reproducible builds are dated 1970, 1980 or the year 1. */
     private static final Instant FIRST_REAL_BUILD = Instant.parse("2013-01-01T00:00:00Z");
 
+    private static final int VOLUMES_MAX = 32;
+    private static final int PATH_LENGTH_MAX = 255;
+
     private final Repository repository;
     private final Instant now;
     private final Map<String, String> digests = new HashMap<>();
@@ -26,7 +31,7 @@ final class RepositoryReader {
     private final Map<String, Summary> summaries = new HashMap<>();
     private @Nullable List<String> tags;
 
-    private record Summary(OciPlatform platform, String created) {}
+    private record Summary(OciPlatform platform, String created, List<String> volumes) {}
 
     RepositoryReader(Repository repository, Instant now) {
         this.repository = repository;
@@ -74,24 +79,50 @@ final class RepositoryReader {
             if (document == null) {
                 return StrayTags.NOT_AN_IMAGE;
             }
-            if (document instanceof ImageDocument.Index index) {
-                ContentDescriptor first = index.manifests().stream()
-                        .filter(each -> each.platform()
-                                .filter(platform -> !platform.os().equals("unknown"))
-                                .isPresent())
-                        .findFirst()
-                        .orElse(null);
-                document = first == null ? null : parsed(manifest(first.digest()));
-            }
-            return document instanceof ImageDocument.Manifest image
-                    ? seconds(summary(image).created())
-                    : StrayTags.UNKNOWN_TIME;
+            Summary image = firstImage(document);
+            return image == null ? StrayTags.UNKNOWN_TIME : seconds(image.created());
         } catch (RegistryException e) {
             if (e.kind() != RegistryException.Kind.NOT_FOUND) {
                 throw e;
             }
             return StrayTags.UNKNOWN_TIME;
         }
+    }
+
+    /** Returns the volumes that an image declares, or null if the registry no longer has it. */
+    @Nullable
+    ImageVolumePaths volumes(String digest) throws IOException, InterruptedException {
+        try {
+            Summary image = digest.isEmpty() ? null : firstImage(parsed(manifest(digest)));
+            return image == null
+                    ? null
+                    : ImageVolumePaths.newBuilder()
+                            .addAllPaths(ImageVolumeChange.keepable(image.volumes()).stream()
+                                    .filter(path -> path.length() <= PATH_LENGTH_MAX)
+                                    .sorted()
+                                    .limit(VOLUMES_MAX)
+                                    .toList())
+                            .build();
+        } catch (RegistryException e) {
+            if (e.kind() != RegistryException.Kind.NOT_FOUND) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
+    private @Nullable Summary firstImage(@Nullable ImageDocument document) throws IOException, InterruptedException {
+        ImageDocument image = document;
+        if (document instanceof ImageDocument.Index index) {
+            ContentDescriptor first = index.manifests().stream()
+                    .filter(each -> each.platform()
+                            .filter(platform -> !platform.os().equals("unknown"))
+                            .isPresent())
+                    .findFirst()
+                    .orElse(null);
+            image = first == null ? null : parsed(manifest(first.digest()));
+        }
+        return image instanceof ImageDocument.Manifest manifest ? summary(manifest) : null;
     }
 
     /** Returns null for a manifest that no node can run, such as one of schema 1 or a Helm chart. */
@@ -130,7 +161,8 @@ final class RepositoryReader {
         if (summary == null) {
             try (Repository.Download download = repository.download(digest, 0)) {
                 ImageConfig config = ImageConfig.parse(download.in().readNBytes(ImageConfig.BYTES_MAX));
-                summary = new Summary(config.platform(), config.created());
+                summary = new Summary(
+                        config.platform(), config.created(), config.config().getVolumesList());
             }
             summaries.put(digest, summary);
         }

@@ -185,6 +185,23 @@ class ImageUpdateStepTest {
         assertThat(advance("1h")).contains(next);
     }
 
+    @ParameterizedTest
+    @CsvSource({"/db/data, /db, true", "/db, /db/data, true", "/db, /db/, false", "'', /cache, false", "/db, '', false"
+    })
+    void anImageThatMovesItsVolumeWaitsForTheOwner(String before, String after, boolean waits) throws Exception {
+        registry.volume = before;
+        deploy("db", publish("latest"), "digest");
+        registry.volume = after;
+        registry.publish("app", "latest", "amd64", "arm64");
+
+        assertThat(advance("0").isEmpty()).isEqualTo(waits);
+        assertThat(findings().toString().contains("would leave data behind")).isEqualTo(waits);
+
+        registry.requests.clear();
+        assertThat(advance("1h").isEmpty()).isEqualTo(waits);
+        assertThat(registry.requests).noneMatch(request -> request.matches("GET .*/(manifests|blobs)/.*"));
+    }
+
     @Test
     void reportsTooManyStrayTags() throws Exception {
         registry.created = "2021-03-01T10:00:00Z";

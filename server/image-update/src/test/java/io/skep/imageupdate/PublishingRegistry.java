@@ -36,6 +36,9 @@ final class PublishingRegistry implements AutoCloseable {
 
     /** The build time of the images that are published next; empty for none. */
     String created = "";
+
+    /** The VOLUME of the images that are published next; empty for none. */
+    String volume = "";
     /** Unless empty, the status of a request for the tag list. */
     volatile String listFault = "";
 
@@ -73,7 +76,8 @@ final class PublishingRegistry implements AutoCloseable {
         String document = "";
         for (String architecture : architectures) {
             String platform = "\"os\":\"linux\",\"architecture\":\"" + architecture + "\"";
-            String config = "{" + platform + ",\"author\":\"" + ++builds + "\",\"created\":\"" + created
+            String config = "{" + (volume.isEmpty() ? "" : "\"config\":{\"Volumes\":{\"" + volume + "\":{}}},")
+                    + platform + ",\"author\":\"" + ++builds + "\",\"created\":\"" + created
                     + "\",\"rootfs\":{\"type\":\"layers\",\"diff_ids\":[]}}";
             send(
                     "PUT",

@@ -51,6 +51,7 @@ final class VolumeRenamer implements VolumeWorker {
         }
         try {
             handover.sync();
+            handover.moveCheckpoints();
             users.get().remove(from.getName());
         } catch (IOException | EngineException e) {
             // The data has its new name, so a failure would send the tasks to the wrong one.

@@ -181,6 +181,8 @@ public enum FindingCode {
 
     /** A stack is being deployed. */
     DEPLOYMENT_IN_PROGRESS(Category.STACK),
+    /** A move leaves behind the copies from before safe updates. */
+    DEPLOYMENT_COPY_LEFT(Category.STACK),
     /** A problem follows a deployment within a day. */
     DEPLOYMENT_RECENT(Category.STACK),
     /** A deployment failed within the last day. */
@@ -217,6 +219,8 @@ public enum FindingCode {
     IMAGE_SKIPPED(Category.IMAGE),
     /** A service cannot be updated to a newer image. */
     IMAGE_UPDATE_REJECTED(Category.IMAGE),
+    /** A newer image has its volume at another path, and waits for the owner. */
+    IMAGE_UPDATE_WAITING(Category.IMAGE),
     /** The check for a service's newer image failed. */
     IMAGE_CHECK_FAILED(Category.IMAGE),
 

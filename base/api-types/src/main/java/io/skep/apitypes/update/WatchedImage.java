@@ -82,6 +82,10 @@ public record WatchedImage(
         ATTEMPT_ABORTED,
         /** The update window is closed. */
         OUTSIDE_WINDOW,
+        /** The image has its volume at another path, so the owner has to decide. */
+        DATA_PATH_CHANGED,
+        /** Another operation on the stack or its data is in progress. */
+        BUSY,
         /** A value of a newer release. */
         UNKNOWN
     }

@@ -81,6 +81,7 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
     private void update(WatchedImage service) throws IOException, InterruptedException {
         String name = service.name();
         WatchedImage.State state = service.state();
+        boolean leavesData = service.waitCode() == WatchedImage.WaitCode.DATA_PATH_CHANGED;
         if (state == WatchedImage.State.CURRENT) {
             String detail = service.detail();
             terminal.out().println(name + ": up to date" + (detail.isEmpty() ? "" : "; " + detail));
@@ -90,7 +91,16 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
             terminal.out()
                     .println(name + ": skipping " + UpdatedImages.shortName(service.available()) + ": "
                             + service.detail());
+        } else if (leavesData && names.isEmpty()) {
+            terminal.out()
+                    .println(name + ": skipping " + UpdatedImages.shortName(service.available()) + ": "
+                            + service.detail() + "; to install it anyway, run: skep update run " + name);
         } else {
+            if (leavesData
+                    || (state == WatchedImage.State.AVAILABLE
+                            && !service.detail().isEmpty())) {
+                terminal.err().println("WARNING: " + name + ": " + service.detail());
+            }
             try {
                 daemon.api()
                         .call(ImageUpdateRoutes.RUN.at(service.id()).withQuery(new StartedImageUpdate.Query(retry)));

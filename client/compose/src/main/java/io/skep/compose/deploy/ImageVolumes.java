@@ -5,6 +5,7 @@ import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.apitypes.stack.DeclaredVolumes;
 import io.skep.apitypes.stack.StackRoutes;
+import io.skep.common.ImageVolumeChange;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
@@ -19,13 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Gives a new service an anonymous volume for each {@code VOLUME} of its image, so that the data outlives a task as it
- * does with Compose. A service that was deployed without them gets none, because that would restart it.
+ * does with Compose. A service that was deployed without them gets only those that a later image adds.
  *
  * <p>Unlike the anonymous volumes of a file, these have the stack's label, by which later deployments keep them.
  */
@@ -35,6 +37,7 @@ final class ImageVolumes {
     private final DeployOptions options;
     private final Diagnostics diagnostics;
     private final Map<String, Optional<List<String>>> declared = new HashMap<>();
+    private final List<StackPlan.LeftData> leftData = new ArrayList<>();
 
     ImageVolumes(StackApi api, String stack, DeployOptions options, Diagnostics diagnostics) {
         this.api = api;
@@ -58,15 +61,20 @@ final class ImageVolumes {
         boolean keeps = wanted.texts("Labels")
                 .getOrDefault(SkepLabel.VOLUMES.key(), MountLabels.KEEP)
                 .equals(MountLabels.KEEP);
+        ImageVolumeChange change = compare(deployed, wanted, origin);
         // Compose, too, gives each run of a job new volumes.
-        if (!keeps || DeployedService.mode(wanted).endsWith("Job") || (deployed.has() && earlier.isEmpty())) {
+        if (!keeps || DeployedService.mode(wanted).endsWith("Job")) {
             return spec;
         }
         String image = wanted.text(TASK, CONTAINER, "Image");
-        Set<String> targets = new TreeSet<>(
-                image.equals(deployed.text(TASK, CONTAINER, "Image"))
-                        ? earlier
-                        : declaredBy(image, origin).orElse(List.copyOf(earlier)));
+        Set<String> targets = new TreeSet<>();
+        if (image.equals(deployed.text(TASK, CONTAINER, "Image"))) {
+            targets.addAll(earlier);
+        } else if (deployed.has() && earlier.isEmpty()) {
+            targets.addAll(change.added());
+        } else {
+            targets.addAll(declaredBy(image, origin).orElse(List.copyOf(earlier)));
+        }
         Stream.of(SkepLabel.BACKUP_DISPOSABLE, SkepLabel.BACKUP_MOUNTS)
                 .filter(label -> label == SkepLabel.BACKUP_DISPOSABLE || !deployed.has())
                 .flatMap(label -> paths(wanted, label).stream())
@@ -106,6 +114,58 @@ final class ImageVolumes {
                         SkepLabel.VOLUMES.key());
     }
 
+    /** Returns the data that new images would not use, although the services still mount it. */
+    List<StackPlan.LeftData> leftData() {
+        return List.copyOf(leftData);
+    }
+
+    /** Warns if a new image moves its data directory. The manager reports the data that is no longer mounted. */
+    private ImageVolumeChange compare(JsonView deployed, JsonView wanted, ComposeNode origin) throws IOException {
+        String before = deployed.text(TASK, CONTAINER, "Image");
+        String after = wanted.text(TASK, CONTAINER, "Image");
+        List<String> next = !deployed.has() || before.equals(after)
+                ? List.of()
+                : declaredBy(after, origin).orElse(List.of());
+        if (next.isEmpty()) {
+            return ImageVolumeChange.NONE;
+        }
+        Map<String, String> data = sources(deployed);
+        data.entrySet().retainAll(sources(wanted).entrySet());
+        List<String> settled = new ArrayList<>(paths(wanted, SkepLabel.BACKUP_DISPOSABLE));
+        mounts(wanted).stream()
+                .map(ImageVolumes::target)
+                .filter(target -> !data.containsKey(target))
+                .forEach(settled::add);
+        // An image that is gone may have declared any of the mounted paths.
+        ImageVolumeChange change = ImageVolumeChange.of(
+                declaredBy(before, origin).orElse(List.copyOf(sources(deployed).keySet())),
+                next,
+                data.keySet(),
+                settled);
+        if (change.leavesData()) {
+            String subject = "service " + wanted.text("Name") + ": " + change.describe();
+            String message =
+                    subject + ". Read the image's release notes, migrate the data, and mount it at the new path";
+            diagnostics.warning(origin.get("image"), message);
+            leftData.add(new StackPlan.LeftData(
+                    subject, message, data.getOrDefault(change.left().getFirst(), ""), false));
+        }
+        return change;
+    }
+
+    /** Returns the sources of a service's writable data by their paths. That of an anonymous volume is empty. */
+    private static Map<String, String> sources(JsonView spec) {
+        Map<String, String> sources = new TreeMap<>();
+        paths(spec, SkepLabel.BACKUP_MOUNTS).forEach(path -> sources.put(path, ""));
+        mounts(spec).stream()
+                .filter(mount -> !mount.flag("ReadOnly")
+                        && (mount.text("Type").equals("volume")
+                                || (mount.text("Type").equals("bind")
+                                        && !MountLabels.isSystemPath(mount.text("Source")))))
+                .forEach(mount -> sources.put(target(mount), mount.text("Source")));
+        return sources;
+    }
+
     /**
      * A safe update keeps the volumes of an older service by listing them in a label that the file does not have. They
      * stay listed until the file mounts something else there, or declares them disposable.
@@ -141,16 +201,10 @@ final class ImageVolumes {
                     || origin.get("pull_policy").text().equals("never");
             try {
                 String auth = options.logins().headerFor(image);
-                paths = Optional.of(api
-                        .call(
+                paths = Optional.of(ImageVolumeChange.keepable(api.call(
                                 StackRoutes.IMAGE_VOLUMES.at(image).withQuery(new DeclaredVolumes.Query(offline)),
                                 request -> request.withRegistryAuth(auth))
-                        .volumes()
-                        .stream()
-                        .filter(path -> path.startsWith("/") && !path.contains("{{"))
-                        .map(MountLabels::normalized)
-                        .filter(path -> !path.equals("/"))
-                        .toList());
+                        .volumes()));
             } catch (ApiStatusException e) {
                 paths = Optional.empty();
             }

@@ -171,7 +171,10 @@ public final class StackPlanner {
                 List.copyOf(data.values()),
                 services,
                 files.uploads(),
-                DataWarnings.report(stack, dryRun, diagnostics));
+                Stream.concat(
+                                DataWarnings.report(stack, dryRun, diagnostics).stream(),
+                                imageVolumes.leftData().stream())
+                        .toList());
     }
 
     private List<StackChange> removals(Set<String> deployed) {

@@ -107,6 +107,7 @@ public final class RecordedActivities {
         ActivityKind kind = update.getRequest().getPlain() ? ActivityKind.DEPLOYMENT : ActivityKind.SAFE_UPDATE;
         return Activity.ofStack(kind, update.getStack(), update.getVolumesList())
                 .withId(update.getId())
+                .asAutomatic(update.getRequest().getAutomatic())
                 .asWaiting(update.getPhase() == StackUpdate.Phase.WAITING);
     }
 

@@ -107,7 +107,8 @@ final class ImageWatchCommands {
                 .setOrigin(UpdatedImages.shortName(image))
                 .setTimeout(ProtoTimes.toProto(Collections.max(
                         services.stream().map(each -> each.policy().timeout()).toList())))
-                .setAnnounce(automatic);
+                .setAnnounce(automatic)
+                .setAutomatic(automatic);
         for (WatchedService each : services) {
             if (automatic) {
                 requireAllowed(each.ownerDenial());

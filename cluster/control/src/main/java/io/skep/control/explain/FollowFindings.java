@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.control.activity.Activity;
 import io.skep.control.follow.FollowStatus;
 import io.skep.control.follow.FollowedStacks;
 import io.skep.control.follow.StackDrift;
@@ -26,6 +27,19 @@ public final class FollowFindings {
             FollowStatus problem = FollowStatus.problem(state, stack);
             if (problem != null) {
                 findings.add(describe(stack, problem));
+            }
+            Activity blocker = FollowedStacks.blocker(visible, stack);
+            if (blocker != null) {
+                findings.add(new Finding(
+                                FindingCode.DEPLOYMENT_IN_PROGRESS,
+                                Severity.NOTICE,
+                                Subject.stack(stack.getId()),
+                                "commit " + FollowedStacks.abbreviate(stack.getHead()) + " is waiting for "
+                                        + blocker.title(),
+                                List.of(),
+                                List.of())
+                        .withKey("busy")
+                        .silent());
             }
             List<String> drift = StackDrift.of(state, stack);
             if (!drift.isEmpty()) {

@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.update.WatchedImage;
 import io.skep.common.Times;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
@@ -106,6 +107,15 @@ public final class ImageUpdateFindings {
         String image = UpdatedImages.shortName(outlook.image());
         String run = "skep update run " + watched.name();
         String rejection = watched.watch().getRejection();
+        if (outlook.waitCode() == WatchedImage.WaitCode.DATA_PATH_CHANGED) {
+            return Optional.of(warning(
+                            FindingCode.IMAGE_UPDATE_WAITING,
+                            subject,
+                            "the update to " + image + " waits, because it would leave data behind",
+                            outlook.detail(),
+                            new Hint("read its release notes and migrate the data, or update without it", run))
+                    .withKey("data"));
+        }
         return Optional.ofNullable(
                 switch (outlook.state()) {
                     case CHECKING, CURRENT, UPDATING -> null;
@@ -113,7 +123,8 @@ public final class ImageUpdateFindings {
                         notice(
                                         FindingCode.IMAGE_AVAILABLE,
                                         subject,
-                                        image + " is available",
+                                        image + " is available"
+                                                + (outlook.detail().isEmpty() ? "" : "; " + outlook.detail()),
                                         new Hint("install it", run))
                                 .withKey(image);
                     case UNSUITABLE ->

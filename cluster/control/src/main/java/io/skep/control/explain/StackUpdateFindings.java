@@ -5,11 +5,13 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.update.StrandedCopies;
 import io.skep.control.update.UpdateText;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reports the safe updates that are in progress or stuck, and those that failed recently. */
@@ -38,10 +41,31 @@ public final class StackUpdateFindings {
                         BinaryOperator.maxBy(Comparator.comparingLong(StackUpdate::getNumber)));
             }
         }
-        return latest.values().stream()
-                .map(update -> of(state, update, now))
-                .filter(Objects::nonNull)
+        return Stream.concat(
+                        latest.values().stream()
+                                .map(update -> of(state, update, now))
+                                .filter(Objects::nonNull),
+                        strandedCopies(state, now))
                 .toList();
+    }
+
+    /** No command is there to warn when a drain moves the data. */
+    private static Stream<Finding> strandedCopies(ClusterState state, Instant now) {
+        return state.volumes().values().stream()
+                .filter(VolumeRecord::hasMove)
+                .map(VolumeRecord::getMove)
+                .filter(move -> ProtoTimes.instant(move.getSince())
+                        .plus(FAILURE_SHOWN_FOR)
+                        .isAfter(now))
+                .flatMap(move -> StrandedCopies.stacks(state, move).stream()
+                        .map(stack -> new Finding(
+                                        FindingCode.DEPLOYMENT_COPY_LEFT,
+                                        Finding.Severity.NOTICE,
+                                        Finding.Subject.stack(stack),
+                                        StrandedCopies.describe(state, move),
+                                        new Hint("if you need the earlier data, restore a backup", ""))
+                                .withKey("copy " + move.getTargetId())))
+                .distinct();
     }
 
     /**

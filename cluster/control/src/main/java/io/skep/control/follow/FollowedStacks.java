@@ -1,7 +1,10 @@
 package io.skep.control.follow;
 
+import io.skep.control.activity.Activity;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.AutomaticUpdates;
 import io.skep.store.ClusterState;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.FollowReport;
@@ -9,6 +12,7 @@ import io.skep.wire.FollowedStack;
 import io.skep.wire.FollowedStackOrBuilder;
 import io.skep.wire.GitDeployment;
 import io.skep.wire.StackUpdate;
+import io.skep.wire.StartStackUpdate;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the records of followed stacks. */
@@ -97,12 +101,25 @@ public final class FollowedStacks {
         return "git-" + deployment.getId();
     }
 
+    /** Returns whether a request deploys the commit that a followed stack is about to get. */
+    public static boolean isCommit(ClusterState state, String name, StartStackUpdate request) {
+        FollowedStack stack = state.followedStacks().get(name);
+        GitDeployment deployment = stack == null ? null : unfinished(stack);
+        return deployment != null && updateKey(deployment).equals(request.getKey());
+    }
+
+    /** Returns the activity that a stack's next commit waits for before it is submitted, or null. */
+    public static @Nullable Activity blocker(ClusterState state, FollowedStack stack) {
+        return due(stack) == null
+                        || StackUpdates.history(state, stack.getId()).stream()
+                                .anyMatch(update -> isCommit(state, stack.getId(), update.getRequest()))
+                ? null
+                : AutomaticUpdates.blocker(state, stack.getId());
+    }
+
     /** Returns whether an update ended early, and belongs to a commit that is retried before anyone is notified. */
     public static boolean isRetried(ClusterState state, StackUpdate update) {
-        FollowedStack stack = state.followedStacks().get(update.getStack());
-        GitDeployment deployment = stack == null ? null : unfinished(stack);
-        return deployment != null
-                && updateKey(deployment).equals(update.getRequest().getKey())
+        return isCommit(state, update.getStack(), update.getRequest())
                 && update.getPhase() == StackUpdate.Phase.ABORTED
                 && update.getRestartError().isEmpty();
     }

@@ -74,7 +74,10 @@ public final class ImageUpdatePlan {
         } else if (check.getOutages() > 0) {
             delay = Collections.min(List.of(delay, AFTER_OUTAGE.multipliedBy(check.getOutages())));
         }
-        return watched.needsCheck() || !remaining(check, delay).isPositive();
+        // An earlier release has not read the volumes of its candidates.
+        boolean incomplete = check.getError().isEmpty()
+                && !check.getCandidatesList().stream().allMatch(ImageCandidate::hasVolumes);
+        return incomplete || watched.needsCheck() || !remaining(check, delay).isPositive();
     }
 
     /** A check that is dated in the future delays nothing. */
@@ -97,7 +100,7 @@ public final class ImageUpdatePlan {
 
     /** Returns the next automatic update. They run one at a time, so that none fails for the load of the others. */
     public Optional<Install> nextInstall() {
-        if (services.stream().anyMatch(each -> StackUpdates.isActive(state, each.stack()))) {
+        if (services.stream().anyMatch(each -> StackUpdates.begun(state, each.service()) != null)) {
             return Optional.empty();
         }
         for (WatchedService first : services) {
@@ -105,6 +108,9 @@ public final class ImageUpdatePlan {
             if (outlook.state() == UpdateOutlook.State.DUE
                     && pause(first.image()).isZero()
                     && siblings(first).noneMatch(WatchedService::needsCheck)
+                    && siblings(first)
+                            .noneMatch(each -> CandidateVolumes.change(each, outlook.image())
+                                    .leavesData())
                     && !isCheckDue(first)) {
                 return Optional.of(Install.newBuilder()
                         .setAutomatic(true)

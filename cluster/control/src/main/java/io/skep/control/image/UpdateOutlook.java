@@ -1,8 +1,11 @@
 package io.skep.control.image;
 
 import io.skep.apitypes.update.WatchedImage.WaitCode;
+import io.skep.common.ImageVolumeChange;
+import io.skep.control.activity.Activity;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.AutomaticUpdates;
 import io.skep.wire.ImageCandidate;
 import io.skep.wire.ImageCheck;
 import io.skep.wire.Service;
@@ -89,6 +92,13 @@ public record UpdateOutlook(
                 .filter(each -> !policy.matureAt(each).isAfter(now))
                 .findFirst()
                 .orElseGet(() -> Collections.min(usable, Comparator.comparing(policy::matureAt)));
+        // "skep update run" would install the newest one.
+        for (ImageCandidate each : List.of(usable.getFirst(), next)) {
+            ImageVolumeChange change = CandidateVolumes.change(watched, each.getImage());
+            if (change.leavesData() && policy.isAutomatic()) {
+                return new UpdateOutlook(WaitCode.DATA_PATH_CHANGED, each.getImage(), change.describe());
+            }
+        }
         if (policy.matureAt(next).isAfter(now)) {
             return waiting(
                     watched,
@@ -97,9 +107,11 @@ public record UpdateOutlook(
                     "younger than the minimum age",
                     policy.matureAt(next));
         }
-        return watched.policy().isAutomatic()
-                ? scheduled(watched, next.getImage(), now)
-                : new UpdateOutlook(State.AVAILABLE, next.getImage(), "");
+        if (policy.isAutomatic()) {
+            return scheduled(watched, next.getImage(), now);
+        }
+        ImageVolumeChange change = CandidateVolumes.change(watched, next.getImage());
+        return new UpdateOutlook(State.AVAILABLE, next.getImage(), change.leavesData() ? change.describe() : "");
     }
 
     /**
@@ -158,7 +170,13 @@ public record UpdateOutlook(
             return waiting(watched, image, WaitCode.ATTEMPT_ABORTED, "the last attempt was aborted", retryAt);
         }
         UpdateOutlook forWindow = waiting(watched, image, WaitCode.OUTSIDE_WINDOW, "outside the window", now);
-        return now.equals(forWindow.at()) ? new UpdateOutlook(State.DUE, image, "") : forWindow;
+        if (!now.equals(forWindow.at())) {
+            return forWindow;
+        }
+        Activity blocker = AutomaticUpdates.blocker(watched.state(), watched.stack());
+        return blocker == null
+                ? new UpdateOutlook(State.DUE, image, "")
+                : new UpdateOutlook(WaitCode.BUSY, image, blocker.title() + " is in progress");
     }
 
     private static UpdateOutlook waiting(

@@ -13,6 +13,7 @@ import io.skep.control.model.Constraints;
 import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.KeptImageVolumes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ApiCaller;
@@ -158,7 +159,8 @@ public record WatchedService(ClusterState state, Service service, ImageWatch wat
 
     Optional<StackUpdate> abortedUpdate(String image) {
         return updateTo(image)
-                .filter(update -> update.getPhase() == StackUpdate.Phase.ABORTED && !update.getCancelled());
+                .filter(update -> update.getPhase() == StackUpdate.Phase.SUPERSEDED
+                        || (update.getPhase() == StackUpdate.Phase.ABORTED && !update.getCancelled()));
     }
 
     Optional<StackUpdate> updateTo(String image) {
@@ -192,10 +194,13 @@ public record WatchedService(ClusterState state, Service service, ImageWatch wat
                 .toList();
     }
 
-    /** Returns the spec with another image. It keeps the platforms, which the owner may have narrowed. */
+    /**
+     * Returns the spec with another image and its volumes. It keeps the platforms, which the owner may have narrowed.
+     */
     public ServiceSpec specWith(String image) {
         ServiceSpec.Builder spec = service.getSpec().toBuilder();
         spec.getTaskBuilder().getContainerBuilder().setImage(image);
+        KeptImageVolumes.keepAdded(spec, CandidateVolumes.change(this, image));
         return spec.build();
     }
 

@@ -50,9 +50,15 @@ public final class StackUpdates {
         return state.stackUpdates().size() == 0 ? null : active(state, stackOf(service));
     }
 
-    /** Returns the unfinished update of a service's stack unless it is a plain deployment, or null. */
-    public static @Nullable StackUpdate activeSafe(ClusterState state, Service service) {
+    /** Returns the unfinished update of a service's stack unless it still waits for its turn, or null. */
+    public static @Nullable StackUpdate begun(ClusterState state, Service service) {
         StackUpdate update = active(state, service);
+        return update == null || update.getPhase() == Phase.WAITING ? null : update;
+    }
+
+    /** Returns the update of a service's stack that has begun, unless it is a plain deployment, or null. */
+    public static @Nullable StackUpdate activeSafe(ClusterState state, Service service) {
+        StackUpdate update = begun(state, service);
         return update == null || update.getRequest().getPlain() ? null : update;
     }
 
@@ -98,7 +104,9 @@ public final class StackUpdates {
     /** Returns whether a job's scheduled runs have to wait. */
     public static boolean defersRuns(ClusterState state, Service job) {
         StackUpdate update = active(state, job);
-        return update != null && update.getProtectsData();
+        return update != null
+                && update.getProtectsData()
+                && (update.getPhase() != Phase.WAITING || update.getAwaitsJobs());
     }
 
     /** Returns the specs that an update may yet apply or restore. */

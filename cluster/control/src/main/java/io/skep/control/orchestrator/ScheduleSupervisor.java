@@ -70,7 +70,8 @@ public final class ScheduleSupervisor implements Loop {
         if (service != null && (service.object().hasSchedule() || scheduled.contains(service.id()))) {
             toCheck.add(service.id());
         }
-        if (event.after() instanceof StackUpdate update && update.hasFinishedAt()) {
+        if (event.after() instanceof StackUpdate update
+                && (update.hasFinishedAt() || update.getPhase() == StackUpdate.Phase.WAITING)) {
             StackUpdates.services(state, update.getStack()).stream()
                     .filter(Service::hasSchedule)
                     .forEach(job -> toCheck.add(job.getId()));

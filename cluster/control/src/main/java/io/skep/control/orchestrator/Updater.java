@@ -8,6 +8,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -705,8 +706,7 @@ public final class Updater implements Loop {
                 status.setState(UpdateState.ROLLBACK_PAUSED).setMessage("rollback paused" + reason);
             } else if (failureAction == FailureAction.ROLLBACK && service.hasPreviousSpec() && gone == null) {
                 status.setState(UpdateState.ROLLBACK_STARTED).setMessage("update rolled back" + reason);
-                changed.setSpec(service.getPreviousSpec())
-                        .setSpecVersion(service.getPreviousSpecVersion())
+                RenamedVolumes.returnToPrevious(transaction.state(), changed)
                         .clearPreviousSpec()
                         .clearPreviousSpecVersion();
             } else {

@@ -4,10 +4,13 @@ import io.skep.common.UpdatedImages;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.rotation.SpecVersions;
+import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ChangeStackUpdate.RollBack;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Service;
@@ -15,7 +18,9 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeRecord;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -62,6 +67,7 @@ final class RollbackTarget {
             update.addAllUnrestoredVolumes(KeptCopies.volumes(undone, Copy.RESTORED));
             warnAboutOlderNodes(undone);
         }
+        names.stream().map(target::get).filter(Objects::nonNull).forEach(this::requireNoOldName);
         update.setUndoes(undone.getId())
                 .setReturnsTo(history.replacedBy(undone))
                 .addAllPrevious(target.values())
@@ -69,6 +75,18 @@ final class RollbackTarget {
                 .getRequestBuilder()
                 .setTimeout(request.getTimeout());
         return !names.isEmpty();
+    }
+
+    /** Its tasks would wait for a volume that cannot follow its rename. */
+    private void requireNoOldName(Service service) {
+        for (NamedMount mount : NamedMount.of(service, 1)) {
+            VolumeRecord renamed = RenamedVolumes.successor(state, mount.name());
+            if (renamed != null) {
+                throw refusal("cannot roll back " + title() + ": service " + DisplayFormat.serviceName(service)
+                        + " needs volume " + mount.name() + ", which was renamed; first run \"skep volume rename "
+                        + renamed.getName() + " " + mount.name() + "\"");
+            }
+        }
     }
 
     private void warnAboutOlderNodes(StackUpdate undone) {
@@ -196,7 +214,7 @@ final class RollbackTarget {
                 .map(version -> "The " + version + " was rotated after the deploy, and keeps that value")
                 .filter(note -> !update.getNotesList().contains(note))
                 .forEach(update::addNotes);
-        ServiceSpec.Builder spec = SpecVersions.withRotations(state, kept).toBuilder();
+        ServiceSpec.Builder spec = SpecVersions.withRotations(state, RenamedVolumes.follow(state, kept)).toBuilder();
         replaceRemovedObjects(spec, current);
         String auth = request.getRegistryAuthsOrDefault(
                 UpdatedImages.repository(spec.getTask().getContainer().getImage()), "");

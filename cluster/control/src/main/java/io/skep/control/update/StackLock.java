@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the commands that a deployment would undo, or that would keep it from restoring its stack. A safe update
- * rejects them; a plain deployment gives way.
+ * rejects them once it has begun. Until then it gives way, as a plain deployment does.
  */
 public final class StackLock {
     private StackLock() {}
@@ -36,17 +36,32 @@ public final class StackLock {
         Predicate<StackUpdate> conflict = state.stackUpdates().size() == 0 ? null : conflict(state, command);
         if (conflict != null) {
             for (StackUpdate update : state.stackUpdates().values()) {
-                if (!update.hasFinishedAt()
-                        && conflict.test(update)
-                        && !(command.hasRunJob() && update.getRequest().getPlain())) {
-                    supersede(transaction, now, update);
+                if (!update.hasFinishedAt() && conflict.test(update) && !tolerates(update, command)) {
+                    giveWay(transaction, now, update);
                 }
             }
         }
     }
 
+    /** These commands change no spec that the update would overwrite. */
+    private static boolean tolerates(StackUpdate update, Command command) {
+        return update.getPhase() == StackUpdate.Phase.WAITING
+                ? command.hasRunJob() || command.hasChangeServiceState()
+                : command.hasRunJob() && update.getRequest().getPlain();
+    }
+
+    /** An aborted update is retried if it is automatic, unlike one that another deployment has superseded. */
+    private static void giveWay(Transaction transaction, Instant now, StackUpdate update) {
+        if (update.getPhase() == StackUpdate.Phase.WAITING) {
+            UpdateRecords.fail(
+                    transaction, now, update.toBuilder(), "another command changed the stack while the update waited");
+        } else {
+            supersede(transaction, now, update);
+        }
+    }
+
     static void supersede(Transaction transaction, Instant now, StackUpdate update) {
-        if (!update.getRequest().getPlain()) {
+        if (!update.getRequest().getPlain() && update.getPhase() != StackUpdate.Phase.WAITING) {
             throw busy(update);
         }
         UpdateRecords.finish(transaction, now, update.toBuilder(), StackUpdate.Phase.SUPERSEDED);

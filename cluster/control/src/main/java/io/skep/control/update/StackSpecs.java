@@ -7,6 +7,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.proxy.MovingNames;
@@ -213,6 +214,7 @@ final class StackSpecs {
      * @param needed the names of services that must not be removed
      */
     void restore(Transaction transaction, Instant now, StackUpdate update, Set<String> needed) {
+        ClusterState before = transaction.state();
         for (Service service : StackUpdates.services(transaction.state(), update.getStack())) {
             if (!needed.contains(DisplayFormat.serviceName(service))
                     && update.getPreviousList().stream()
@@ -223,7 +225,10 @@ final class StackSpecs {
                 transaction.remove(Kind.SERVICE, service.getId());
             }
         }
-        for (Service previous : update.getPreviousList()) {
+        for (Service kept : update.getPreviousList()) {
+            Service previous = kept.toBuilder()
+                    .setSpec(RenamedVolumes.follow(before, kept.getSpec()))
+                    .build();
             Service current = transaction.state().services().byName(DisplayFormat.serviceName(previous));
             if ((current == null || !current.getSpec().equals(previous.getSpec()))
                     && !update.getKeptServicesList().contains(DisplayFormat.serviceName(previous))) {

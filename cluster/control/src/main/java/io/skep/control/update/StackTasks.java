@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.control.activity.Holds;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
@@ -7,15 +8,14 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.SlotKey;
 import io.skep.control.orchestrator.Slots;
 import io.skep.control.orchestrator.TaskReplacer;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
-import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.VolumeClaim;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -54,14 +54,14 @@ final class StackTasks {
                 }
             }
         }
-        return live.isEmpty() && update.getNodesList().stream().noneMatch(work -> hasUsers(state, work));
-    }
-
-    /** A task on a node that is down may still write, so only the node's own report counts. */
-    private static boolean hasUsers(ClusterState state, NodeWork work) {
-        return work.getVolumesList().stream()
-                .flatMap(claim -> VolumeRecords.activeTasks(state, claim.getName()).stream())
-                .anyMatch(task -> task.getNodeId().equals(work.getNodeId()));
+        return live.isEmpty()
+                && update.getNodesList().stream()
+                        .allMatch(work -> Holds.haveStopped(
+                                state,
+                                work.getVolumesList().stream()
+                                        .map(VolumeClaim::getName)
+                                        .toList(),
+                                work.getNodeId()));
     }
 
     private static boolean mayRun(Task task) {

@@ -5,6 +5,8 @@ import io.skep.common.ControlCharacters;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
 import io.skep.control.access.StackUpdatePolicy;
+import io.skep.control.activity.Activity;
+import io.skep.control.follow.FollowedStacks;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -13,6 +15,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.AutomaticUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -83,11 +86,23 @@ public final class StackUpdateCommands {
                 return earlier.getId();
             }
         }
+        boolean automatic = request.getAutomatic() || FollowedStacks.isCommit(state, update.getStack(), request);
+        Activity blocker = automatic ? AutomaticUpdates.blocker(state, update.getStack()) : null;
+        // The runners check this too, but the owner may have acted since.
+        if (blocker != null || (automatic && StackUpdates.isActive(state, update.getStack()))) {
+            throw new CommandException(
+                    Code.ALREADY_EXISTS,
+                    ErrorCode.BUSY,
+                    "the automatic update of " + StackUpdates.title(update.getStack()) + " has to wait for "
+                            + (blocker == null ? "another update" : blocker.title()));
+        }
         requireIdle(transaction, now, update.getStack());
         if (request.getOrigin().length() > TEXT_LENGTH_MAX || request.getKey().length() > TEXT_LENGTH_MAX) {
             throw invalid("its origin and key are limited to " + TEXT_LENGTH_MAX + " characters");
         }
-        update.setRequest(request.toBuilder().setOrigin(ControlCharacters.escape(request.getOrigin())))
+        update.setRequest(request.toBuilder()
+                        .setAutomatic(automatic)
+                        .setOrigin(ControlCharacters.escape(request.getOrigin())))
                 .addAllPrevious(UpdateRecords.snapshot(state, update.getStack()))
                 .addAllServices(request.getRemoveServicesList());
         for (ServiceSpec spec : request.getServicesList()) {

@@ -1,6 +1,10 @@
 package io.skep.control.update;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityConflict;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.isolation.IsolationCheck;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.CommandException;
@@ -14,10 +18,8 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.SpecVersions;
-import io.skep.control.volume.Replicas;
-import io.skep.control.volume.VolumeJobs;
+import io.skep.control.volume.AutomaticUpdates;
 import io.skep.control.volume.VolumeRecords;
-import io.skep.control.volume.VolumeRenames;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
@@ -164,15 +166,22 @@ final class UpdatePlan {
     /** Returns what has to end before the update can begin, or null. */
     @Nullable
     String awaited() {
+        boolean automatic = update.getRequest().getAutomatic();
+        List<String> data = Stream.concat(
+                        volumes.stream().map(VolumeRecord::getName),
+                        automatic ? AutomaticUpdates.data(before, update.getStack()).stream() : Stream.empty())
+                .distinct()
+                .toList();
+        ActivityConflict conflict = new Activities(before)
+                .conflict(Activity.ofStack(ActivityKind.SAFE_UPDATE, update.getStack(), data)
+                        .withId(update.getId())
+                        .asAutomatic(automatic));
+        if (conflict != null) {
+            return conflict.blocker().title();
+        }
         for (VolumeRecord volume : volumes) {
             Node owner = before.nodes().get(volume.getNodeId());
-            if (VolumeRecords.isMoving(volume) || VolumeJobs.isActive(volume) || VolumeRecords.isReserved(volume)) {
-                return "a backup, restore or move of volume " + volume.getName();
-            } else if (Replicas.isConverting(volume) && owner != null) {
-                return "the conversion of volume " + volume.getName();
-            } else if (VolumeRenames.isActive(volume)) {
-                return "the rename of volume " + volume.getRename().getFrom();
-            } else if (owner == null || !Nodes.isAvailable(owner)) {
+            if (owner == null || !Nodes.isAvailable(owner)) {
                 return "node " + VolumeRecords.ownerName(before, volume) + " of volume " + volume.getName()
                         + " to be ready and active";
             }
@@ -181,8 +190,7 @@ final class UpdatePlan {
             String name = DisplayFormat.serviceName(service);
             if (SpecVersions.of(before, service.getSpec()).anyMatch(DataVersion::isRolling)) {
                 return "the rotation of a secret or config of service " + name;
-            } else if (protectsData() && JobRuns.inProgress(service.getSchedule()) != null) {
-                return "the current run of job " + name;
+
             } else if (protectsData()
                     && service.getUpdateStatus().getState() == UpdateState.UPDATING
                     && !update.getServicesList().contains(name)) {
@@ -190,6 +198,16 @@ final class UpdatePlan {
             }
         }
         return null;
+    }
+
+    /** Returns the run of a scheduled job that has to end before the stack can stop, or null. */
+    @Nullable
+    String awaitedJob() {
+        return StackUpdates.services(before, update.getStack()).stream()
+                .filter(service -> protectsData() && JobRuns.inProgress(service.getSchedule()) != null)
+                .map(service -> "the current run of job " + DisplayFormat.serviceName(service))
+                .findFirst()
+                .orElse(null);
     }
 
     List<NodeWork> work() {

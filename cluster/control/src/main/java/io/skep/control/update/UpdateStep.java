@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
 final class UpdateStep {
     private static final Duration WAIT_MAX = Duration.ofHours(1);
     private static final Duration PREPARATION_MAX = Duration.ofHours(6);
-    private static final Duration STOPPED_MAX = Duration.ofMinutes(15);
+
     /** Lets a client read the failed task's log, which a rollback removes together with a new service. */
     private static final Duration DIAGNOSIS_TIME = Duration.ofMillis(1500);
 
@@ -135,6 +135,11 @@ final class UpdateStep {
         }
         String renamed = ImageVolumeKeeper.awaited(state, services, plan.anonymousVolumes(), now);
         String awaited = renamed == null ? plan.awaited() : renamed;
+        next.clearAwaitsJobs();
+        if (awaited == null) {
+            awaited = plan.awaitedJob();
+            next.setAwaitsJobs(awaited != null);
+        }
         if (awaited == null) {
             for (VolumeRecord volume : plan.volumes()) {
                 transaction.put(
@@ -164,7 +169,12 @@ final class UpdateStep {
         if (!exceeds(PREPARATION_MAX) && CopySpace.makeRoom(transaction, next)) {
             return;
         }
-        requireProgress(PREPARATION_MAX);
+        requireNoNodeProblem();
+        if (exceeds(PREPARATION_MAX)) {
+            throw new CommandException(
+                    Code.ABORTED,
+                    UpdateText.status(update) + " took more than " + HumanDuration.format(PREPARATION_MAX));
+        }
         if (update.getNodesList().stream()
                 .anyMatch(work -> !UpdateRecords.isLost(state, work)
                         && (work.getImagesCount() > 0 || work.getCopy() == Copy.NONE))) {
@@ -184,7 +194,7 @@ final class UpdateStep {
     }
 
     private void stop() {
-        requireProgress(STOPPED_MAX);
+        requireNoNodeProblem();
         if (!leader.tasks().stop(transaction, now, update)) {
             return;
         }
@@ -199,7 +209,7 @@ final class UpdateStep {
     }
 
     private void copy() {
-        requireProgress(STOPPED_MAX);
+        requireNoNodeProblem();
         if (allCopiesAre(Copy.COMPLETE)) {
             apply(update.getServicesList());
             enter(Phase.STARTING);
@@ -331,13 +341,10 @@ final class UpdateStep {
                 + (problem.fatal() ? "" : " (timed out after " + timeout().toSeconds() + " s)");
     }
 
-    private void requireProgress(Duration limit) {
+    private void requireNoNodeProblem() {
         List<String> problems = UpdateText.nodeProblems(state, update);
         if (!problems.isEmpty()) {
             throw new CommandException(Code.ABORTED, problems.getFirst());
-        } else if (exceeds(limit)) {
-            throw new CommandException(
-                    Code.ABORTED, UpdateText.status(update) + " took more than " + HumanDuration.format(limit));
         }
     }
 

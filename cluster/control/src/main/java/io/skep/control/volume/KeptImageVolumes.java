@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.ImageVolumeChange;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.StackUpdates;
@@ -54,6 +55,26 @@ public final class KeptImageVolumes {
             carry(current.getSpec(), completed.getUpdateServiceBuilder().getSpecBuilder());
         }
         return completed.build();
+    }
+
+    /**
+     * Keeps the volumes that a service's next image adds, as {@code skep stack deploy} would. That pins the tasks, so a
+     * service from the docker CLI gets only those that take over from a path with data.
+     */
+    public static void keepAdded(ServiceSpec.Builder spec, ImageVolumeChange change) {
+        Annotations service = spec.getAnnotations();
+        boolean keeps = service.getLabelsOrDefault(SkepLabel.VOLUMES.key(), MountLabels.KEEP)
+                .equals(MountLabels.KEEP);
+        if (keeps
+                && isFromSkep(spec.build())
+                && !stack(service).isEmpty()
+                && (spec.hasReplicated() || spec.hasGlobal())) {
+            change.added().forEach(target -> mount(spec, target));
+        } else if (change.leavesData() && spec.hasReplicated()) {
+            change.added().stream()
+                    .filter(target -> !target.contains(","))
+                    .forEach(target -> BackupMounts.add(spec.getAnnotationsBuilder(), target));
+        }
     }
 
     /**

@@ -10,6 +10,7 @@ import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
@@ -92,7 +93,7 @@ public final class UpdateOperations {
         return work.getVolumesList().stream().map(VolumeClaim::getName).toList();
     }
 
-    /** Gives the kept copies of a volume the generation and the node to which its checkpoints have gone with it. */
+    /** Gives the kept copies of a volume the name, generation and node to which its checkpoints have gone with it. */
     static void follow(Transaction transaction, VolumeRecord before, VolumeRecord after) {
         for (StackUpdate update : transaction.state().stackUpdates().values()) {
             for (int i = 0; update.hasFinishedAt() && i < update.getNodesCount(); i++) {
@@ -112,6 +113,11 @@ public final class UpdateOperations {
 
     private static StackUpdate moved(StackUpdate update, int workIndex, int claimIndex, VolumeRecord volume) {
         StackUpdate.Builder next = update.toBuilder();
+        int listed = update.getVolumesList()
+                .indexOf(update.getNodes(workIndex).getVolumes(claimIndex).getName());
+        if (listed >= 0) {
+            next.setVolumes(listed, volume.getName());
+        }
         NodeWork.Builder from = next.getNodesBuilder(workIndex).removeVolumes(claimIndex);
         NodeWork.Builder to = next.getNodesBuilderList().stream()
                 .filter(work -> work.getNodeId().equals(volume.getNodeId()) && work.getCopy() == Copy.COMPLETE)
@@ -149,11 +155,41 @@ public final class UpdateOperations {
                                             .filter(report.getUnrestoredVolumesList()::contains)
                                             .toList())
                                     .build());
+                    if (next.getCopy() == Copy.RESTORED) {
+                        names(work).stream()
+                                .filter(name ->
+                                        !report.getUnrestoredVolumesList().contains(name))
+                                .forEach(name -> beginGeneration(transaction, now, update, name));
+                    }
                 }
                 return true;
             }
         }
         return false;
+    }
+
+    /**
+     * Separates the data that an operator's rollback has restored from the rejected data, which may be in backups. That
+     * of a failed update is in none.
+     */
+    private static void beginGeneration(Transaction transaction, Instant now, StackUpdate rollback, String name) {
+        ClusterState state = transaction.state();
+        StackUpdate undone = state.stackUpdates().get(rollback.getUndoes());
+        VolumeRecord before = state.volumes().get(name);
+        if (undone == null || before == null) {
+            return;
+        }
+        VolumeRecord after =
+                BackupRecords.rolledBack(Replicas.nextGeneration(state, before, before.getNodeId()), undone, now);
+        Replicas.putMoved(transaction, before, after);
+        if (VolumeRecords.isMoving(after)) {
+            // The move has waited for the rollback, and takes the restored data.
+            VolumeMove.Builder move = after.getMove().toBuilder();
+            move.getVolumesBuilderList().stream()
+                    .filter(volume -> volume.getName().equals(name))
+                    .forEach(volume -> volume.setGeneration(after.getGeneration()));
+            new Move(transaction, now, after.getMove()).update(move);
+        }
     }
 
     /** Returns null if the node has no further part in the update. */

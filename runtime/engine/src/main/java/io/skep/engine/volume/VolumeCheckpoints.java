@@ -156,7 +156,7 @@ public final class VolumeCheckpoints {
         DiskSync.directory(from.resolveSibling("."));
     }
 
-    private static Path directory(Volume volume) {
+    static Path directory(Volume volume) {
         return Path.of(volume.getMountpoint()).resolveSibling("checkpoints");
     }
 

@@ -3,6 +3,7 @@ package io.skep.engine.volume;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.shipped.ShippedVolume;
+import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,6 +69,19 @@ public final class VolumeHandover {
         generation.mark(volume);
         ShippedVolume.copyIndexes(from, to);
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Gives the target, which has the data, the source's copies from before safe updates too. */
+    public void moveCheckpoints() throws IOException {
+        Volume source = volumes.find(sourceName);
+        Path from = source == null ? null : VolumeCheckpoints.directory(source);
+        if (from != null && Files.isDirectory(from)) {
+            Path to = VolumeCheckpoints.directory(volumes.require(target.getName()));
+            // These are of the target's former generation, which no rollback restores.
+            AtomicFiles.deleteTree(to);
+            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+            syncParent(to);
+        }
     }
 
     /** Writes the last step to disk. */

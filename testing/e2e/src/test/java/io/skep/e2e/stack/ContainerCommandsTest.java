@@ -302,16 +302,20 @@ class ContainerCommandsTest {
 
     @Test
     @EnabledIfSystemProperty(named = "skep.exec.long", matches = "true")
-    void aSafeUpdateStopsARun() {
+    void aSafeUpdateWaitsForARun() {
         sh("""
                 echo 'services: {app: {image: "bb:${TAG:-1}", init: true, command: sleep 999, volumes: [/data]}}' >safe.yaml
                 skep stack deploy safe -c safe.yaml --resolve-image never
-                skep -p safe run app sh -c 'echo up; sleep 999' >safe.log 2>&1 &
+                skep -p safe run app sh -c 'mkfifo /data/go; echo up; cat /data/go' >safe.log 2>&1 &
                 """).expect();
         Await.untilPrints(() -> sh("cat safe.log"), "up");
+        sh("TAG=2 skep stack deploy safe -c safe.yaml --resolve-image never --safe --detach")
+                .expect();
+        Await.untilContains(() -> manager.skep("status").out(), "the update is waiting for");
+        sh("skep -p safe run app sh -c 'echo finished >/data/go'").expect();
+        Await.untilPrints(() -> sh("cat safe.log"), "finished");
         sh("TAG=2 skep stack deploy safe -c safe.yaml --resolve-image never --safe")
                 .expect();
-        Await.untilPrints(() -> sh("cat safe.log"), "a safe update of its stack has begun");
         manager.skep("stack", "rm", "safe").expect();
     }
 

@@ -39,14 +39,17 @@ import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.control.update.StackUpdateSupervisor;
 import io.skep.control.volume.BackupMountPinner;
+import io.skep.control.volume.OldNameReaper;
 import io.skep.control.volume.ReplicaSupervisor;
 import io.skep.control.volume.StaleCopyReaper;
+import io.skep.control.volume.SupervisedConversion;
+import io.skep.control.volume.SupervisedJob;
+import io.skep.control.volume.SupervisedMove;
+import io.skep.control.volume.SupervisedRename;
 import io.skep.control.volume.VolumeDrainer;
 import io.skep.control.volume.VolumeEnforcer;
-import io.skep.control.volume.VolumeJobSupervisor;
 import io.skep.control.volume.VolumeMover;
 import io.skep.control.volume.VolumePinner;
-import io.skep.control.volume.VolumeRenameSupervisor;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import java.time.Instant;
@@ -136,15 +139,20 @@ final class LoopPhases {
                 new StartFirstDrainer(state, slots, restarts),
                 new VolumeMover(state, NodeFit::rejection),
                 new StaleCopyReaper(state),
-                new VolumeJobSupervisor(state),
-                new VolumeRenameSupervisor(state),
                 supervisor(),
+                new OldNameReaper(state),
                 new LeaseQueue(state));
     }
 
     private Loop supervisor() {
         return new ActivitySupervisor(
-                state, List.of(new ActivitySupervisor.Source<>(Kind.ACTIVITY_LEASE, ActivityLeases::supervised)));
+                state,
+                List.of(
+                        new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedMove::of),
+                        new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedJob::of),
+                        new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedRename::of),
+                        new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedConversion::of),
+                        new ActivitySupervisor.Source<>(Kind.ACTIVITY_LEASE, ActivityLeases::supervised)));
     }
 
     /**

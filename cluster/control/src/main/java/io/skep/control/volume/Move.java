@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.control.activity.Holds;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -7,7 +8,6 @@ import io.skep.store.Transaction;
 import io.skep.wire.Node;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.StaleCopy;
-import io.skep.wire.VolumeHold;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeMove.Phase;
 import io.skep.wire.VolumeRecord;
@@ -103,12 +103,8 @@ final class Move {
     }
 
     void hold() {
-        VolumeHold hold = VolumeHold.newBuilder()
-                .setReason("it is being moved to " + VolumeRecords.nodeName(transaction.state(), move.getTargetId()))
-                .setSince(ProtoTimes.timestamp(now))
-                .setHolder(move.getId())
-                .build();
-        write(enter(Phase.STOPPING), volume -> volume.toBuilder().setHold(hold).build());
+        String reason = "it is being moved to " + VolumeRecords.nodeName(transaction.state(), move.getTargetId());
+        write(enter(Phase.STOPPING), volume -> Holds.place(volume, move.getId(), reason, now));
     }
 
     /** Records the target's copy before the target can create it, so that it is deleted if the move fails. */
@@ -150,7 +146,7 @@ final class Move {
     private void complete() {
         ClusterState state = transaction.state();
         Node target = state.nodes().get(move.getTargetId());
-        boolean held = records(state, move).stream().allMatch(this::isHolder);
+        boolean held = records(state, move).stream().allMatch(volume -> Holds.isHeldBy(volume, move.getId()));
         if (target == null || !isIntact() || !held) {
             end(Phase.FAILED, "the volume or the target node changed during the move");
             return;
@@ -188,12 +184,8 @@ final class Move {
         return move.toBuilder().setPhase(phase).setSince(ProtoTimes.timestamp(now));
     }
 
-    private boolean isHolder(VolumeRecord volume) {
-        return volume.getHold().getHolder().equals(move.getId());
-    }
-
     private VolumeRecord released(VolumeRecord volume) {
-        return isHolder(volume) ? volume.toBuilder().clearHold().build() : volume;
+        return Holds.release(volume, move.getId());
     }
 
     private void write(VolumeMove.Builder next, UnaryOperator<VolumeRecord> change) {

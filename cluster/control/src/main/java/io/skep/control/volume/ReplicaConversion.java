@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.ReplicaPorts;
+import io.skep.control.activity.Holds;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
@@ -12,7 +13,6 @@ import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.RetiredReplica.Action;
 import io.skep.wire.Service;
-import io.skep.wire.VolumeHold;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReplication;
 import io.skep.wire.VolumeReport;
@@ -119,21 +119,11 @@ final class ReplicaConversion {
             VolumeRecord.Builder next = volume.toBuilder();
             next.getReplicationBuilder().clearPair();
             return failed(next.build(), "its node " + VolumeRecords.ownerName(state, volume) + " " + unsupported, now);
-        } else if (Replicas.isLost(state, volume.getNodeId())) {
-            return cancelled(state, volume, now);
         } else if (!volume.hasHold() && !pair.getLast() && isCaughtUp(group)) {
-            return volume.toBuilder()
-                    .setHold(VolumeHold.newBuilder()
-                            .setHolder(pair.getId())
-                            .setSince(ProtoTimes.timestamp(now))
-                            .setReason("it is being converted to a "
-                                    + (pair.getState() == State.CONVERTING ? "replicated" : "pinned") + " volume"))
-                    .build();
+            String form = pair.getState() == State.CONVERTING ? "replicated" : "pinned";
+            return Holds.place(volume, pair.getId(), "it is being converted to a " + form + " volume", now);
         }
-        boolean stopped = volume.getHold().getHolder().equals(pair.getId())
-                && VolumeRecords.activeTasks(state, volume.getName()).stream()
-                        .noneMatch(task -> task.getNodeId().equals(volume.getNodeId()));
-        return stopped ? Replicas.with(volume, next -> next.setLast(true)) : volume;
+        return volume;
     }
 
     private static boolean isCaughtUp(List<VolumeRecord> group) {
@@ -145,21 +135,32 @@ final class ReplicaConversion {
     static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
         ClusterState state = transaction.state();
         switch (report.getState()) {
-            case READY -> transaction.put(Kind.VOLUME, Replicas.with(volume, pair -> pair.setCaughtUp(true)));
+            case READY ->
+                transaction.put(
+                        Kind.VOLUME,
+                        Replicas.with(volume, pair -> pair.setCaughtUp(true).setProgress(report.getProgress())));
+            case RUNNING -> {
+                if (Replicas.pair(volume).getLast() && report.hasProgress()) {
+                    transaction.put(Kind.VOLUME, Replicas.with(volume, pair -> pair.setProgress(report.getProgress())));
+                }
+            }
             case SUCCEEDED -> {
                 if (Replicas.pair(volume).getLast()) {
                     Replicas.putMoved(transaction, volume, completed(state, volume, now));
                 }
             }
             case FAILED ->
-                transaction.put(
-                        Kind.VOLUME,
-                        failed(
-                                cancelled(state, volume, now),
-                                "node " + VolumeRecords.ownerName(state, volume) + ": " + report.getError(),
-                                now));
-            case RUNNING, UNRECOGNIZED -> {}
+                fail(
+                        transaction,
+                        now,
+                        volume,
+                        "node " + VolumeRecords.ownerName(state, volume) + ": " + report.getError());
+            case UNRECOGNIZED -> {}
         }
+    }
+
+    static void fail(Transaction transaction, Instant now, VolumeRecord volume, String error) {
+        transaction.put(Kind.VOLUME, failed(cancelled(transaction.state(), volume, now), error, now));
     }
 
     private static VolumeRecord completed(ClusterState state, VolumeRecord volume, Instant now) {
@@ -173,7 +174,7 @@ final class ReplicaConversion {
         return done.build();
     }
 
-    private static VolumeRecord cancelled(ClusterState state, VolumeRecord volume, Instant now) {
+    static VolumeRecord cancelled(ClusterState state, VolumeRecord volume, Instant now) {
         if (Replicas.isReplicated(volume)) {
             return alone(volume, now);
         }
@@ -190,8 +191,9 @@ final class ReplicaConversion {
                 .getPairBuilder()
                 .clearCaughtUp()
                 .clearLast()
+                .clearProgress()
                 .clearFresh();
-        return (volume.getHold().getHolder().equals(Replicas.pair(volume).getId()) ? next.clearHold() : next).build();
+        return Holds.release(next.build(), Replicas.pair(volume).getId());
     }
 
     private static VolumeRecord failed(VolumeRecord volume, String error, Instant now) {

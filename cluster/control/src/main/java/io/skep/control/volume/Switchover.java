@@ -30,10 +30,7 @@ final class Switchover {
         Move move = new Move(transaction, now, state);
         List<VolumeRecord> volumes = Move.records(cluster, state);
         Node target = Objects.requireNonNull(cluster.nodes().get(state.getTargetId()));
-        boolean inSync = volumes.stream()
-                .map(Replicas::pair)
-                .allMatch(pair ->
-                        pair.getState() == State.IN_SYNC && pair.getStandbyId().equals(target.getId()));
+        boolean inSync = isInSync(cluster, state);
         if (state.getPhase() == Phase.WAITING) {
             VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);
             String rejection =
@@ -53,12 +50,17 @@ final class Switchover {
             }
         } else if (!inSync) {
             move.retry("the replicas are no longer in sync");
-        } else if (state.getPhase() == Phase.STOPPING && VolumeMover.haveStopped(cluster, state)) {
-            move.startDemotion();
         } else if (state.getPhase() == Phase.FINAL_COPY
                 && volumes.stream().allMatch(volume -> Replicas.pair(volume).getReleased())) {
             move.completeSwitchover();
         }
+    }
+
+    static boolean isInSync(ClusterState state, VolumeMove move) {
+        return Move.records(state, move).stream()
+                .map(Replicas::pair)
+                .allMatch(pair ->
+                        pair.getState() == State.IN_SYNC && pair.getStandbyId().equals(move.getTargetId()));
     }
 
     private static @Nullable String rejection(

@@ -2,6 +2,9 @@ package io.skep.control.volume;
 
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.ActivitySupervisor;
+import io.skep.control.activity.Holds;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
@@ -16,7 +19,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
@@ -44,8 +46,7 @@ public final class VolumeJobs {
     private VolumeJobs() {}
 
     public static boolean isActive(VolumeRecord volume) {
-        Phase phase = volume.getJob().getPhase();
-        return volume.hasJob() && phase != Phase.SUCCEEDED && phase != Phase.FAILED;
+        return RecordedActivities.hasJob(volume);
     }
 
     public static boolean isBackingUp(VolumeRecord volume) {
@@ -160,12 +161,11 @@ public final class VolumeJobs {
     static @Nullable String obstacle(ClusterState state, VolumeRecord volume) {
         VolumeJob job = volume.getJob();
         Node node = state.nodes().get(job.getNodeId());
+        String loss = ActivitySupervisor.loss(state, List.of(job.getNodeId()));
         if (!Lookups.requireCluster(state).getBackups().hasSettings()) {
             return "no backup repository is configured";
-        } else if (node == null) {
-            return "its node was removed from the swarm";
-        } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
-            return "node " + DisplayFormat.name(node) + " is down";
+        } else if (node == null || loss != null) {
+            return loss;
         } else if (!NodeCapabilities.isSkep(node)) {
             return "node " + DisplayFormat.name(node) + " runs Docker Engine, and backups need a Skep node";
         } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES) {
@@ -253,11 +253,9 @@ public final class VolumeJobs {
         }
         VolumeRecord.Builder next = volume.toBuilder();
         next.getJobBuilder().setPhase(Phase.STOPPING).setSince(ProtoTimes.timestamp(now));
-        next.getHoldBuilder()
-                .setHolder(volume.getJob().getId())
-                .setReason("it is being " + participle(volume.getJob()))
-                .setSince(ProtoTimes.timestamp(now));
-        transaction.put(Kind.VOLUME, next.build());
+        transaction.put(
+                Kind.VOLUME,
+                Holds.place(next.build(), volume.getJob().getId(), "it is being " + participle(volume.getJob()), now));
     }
 
     private static void succeed(Transaction transaction, Instant now, VolumeRecord volume, String snapshot) {
@@ -305,6 +303,6 @@ public final class VolumeJobs {
         VolumeRecord.Builder next = volume.toBuilder();
         // Dump commands may contain passwords.
         next.getJobBuilder().setPhase(phase).setSince(ProtoTimes.timestamp(now)).clearDumps();
-        return volume.getHold().getHolder().equals(volume.getJob().getId()) ? next.clearHold() : next;
+        return Holds.release(next.build(), volume.getJob().getId()).toBuilder();
     }
 }

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  *    ^___________|____________|____________|  a node or the connection is lost
  * </pre>
  *
- * <p>The nodes' reports cause the other transitions; see {@link Move}. A node takes part in at most
- * {@value #MOVES_PER_NODE_MAX} moves at a time, and the others wait. A move also waits for a safe update.
+ * <p>The nodes' reports and {@link SupervisedMove} cause the other transitions; see {@link Move}. A node takes part in
+ * at most {@value #MOVES_PER_NODE_MAX} moves at a time, and the others wait. A move also waits for a safe update.
  */
 public final class VolumeMover implements Loop {
     /** How long a move waits for a node that is down. It covers a reboot. */
@@ -128,15 +128,15 @@ public final class VolumeMover implements Loop {
         } else if (VolumeGroup.isDrained(target)) {
             move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + " was drained");
         } else if (down != null) {
-            awaitNode(move, state, now, "node " + DisplayFormat.name(down) + " is down");
+            if (state.getPhase() == Phase.WAITING) {
+                awaitNode(move, state, now, "node " + DisplayFormat.name(down) + " is down");
+            }
         } else if (state.getSwitchover()) {
             Switchover.advance(transaction, now, state, check);
         } else if (state.getPhase() == Phase.WAITING) {
             startAttempt(cluster, move, state, now, running);
         } else if (state.getPhase() == Phase.COPYING && state.getCaughtUp()) {
             hold(cluster, move, state, target);
-        } else if (state.getPhase() == Phase.STOPPING && haveStopped(cluster, state)) {
-            move.startFinalCopy();
         }
     }
 
@@ -145,7 +145,7 @@ public final class VolumeMover implements Loop {
     }
 
     private void awaitNode(Move move, VolumeMove state, Instant now, String problem) {
-        if (state.getPhase() != Phase.WAITING || !state.getError().equals(problem)) {
+        if (!state.getError().equals(problem)) {
             move.retry(problem);
         } else if (isDue(ProtoTimes.instant(state.getSince()).plus(NODE_WAIT_MAX), now)) {
             move.end(Phase.FAILED, problem + ", and did not return within " + HumanDuration.format(NODE_WAIT_MAX));
@@ -193,13 +193,6 @@ public final class VolumeMover implements Loop {
         } else {
             move.hold();
         }
-    }
-
-    /** Tasks on other nodes, which may be down, use other copies. */
-    static boolean haveStopped(ClusterState cluster, VolumeMove move) {
-        return Move.names(move).stream()
-                .flatMap(name -> VolumeRecords.activeTasks(cluster, name).stream())
-                .noneMatch(task -> task.getNodeId().equals(move.getSourceId()));
     }
 
     private boolean isDue(Instant deadline, Instant now) {

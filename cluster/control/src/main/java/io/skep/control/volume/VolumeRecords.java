@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
@@ -16,7 +17,6 @@ import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeClaim;
-import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
 import java.time.Instant;
@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Queries and changes volume records.
  *
- * <p>To replace or move a volume's data: set the record's hold, wait until {@link #activeTasks} is empty, copy the
- * data, then write {@link #withOwner} and clear the hold in one transaction. {@link VolumeEnforcer} stops the tasks,
- * and the scheduler assigns their replacements.
+ * <p>To replace or move a volume's data: place a hold, let the supervisor wait for its tasks, copy the data, then write
+ * {@link #withOwner} and clear the hold in one transaction. {@link VolumeEnforcer} stops the tasks, and the scheduler
+ * assigns their replacements.
  */
 public final class VolumeRecords {
     private VolumeRecords() {}
@@ -110,7 +110,7 @@ public final class VolumeRecords {
     }
 
     public static boolean isMoving(VolumeRecord volume) {
-        return volume.hasMove() && volume.getMove().getPhaseValue() < VolumeMove.Phase.COMPLETED_VALUE;
+        return RecordedActivities.hasMove(volume);
     }
 
     public static boolean hasStaleCopy(VolumeRecord volume, String nodeId) {

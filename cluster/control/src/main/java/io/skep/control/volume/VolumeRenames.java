@@ -1,11 +1,13 @@
 package io.skep.control.volume;
 
+import io.skep.control.activity.ActivitySupervisor;
+import io.skep.control.activity.Holds;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
-import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -13,7 +15,6 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.VolumeOperation;
@@ -38,7 +39,7 @@ public final class VolumeRenames {
     private VolumeRenames() {}
 
     public static boolean isActive(VolumeRecord volume) {
-        return volume.hasRename() && volume.getRename().getPhaseValue() < Phase.COMPLETED_VALUE;
+        return RecordedActivities.hasRename(volume);
     }
 
     /** Returns whether a record is the old name of an active rename. Only that one drives it. */
@@ -117,7 +118,7 @@ public final class VolumeRenames {
                             ? " runs Windows; copy the data to the new volume yourself"
                             : " runs Docker Engine or an older Skep version; upgrade it");
         }
-        return isDown(node) ? "node " + DisplayFormat.name(node) + " is down" : null;
+        return ActivitySupervisor.loss(state, List.of(node.getId()));
     }
 
     private static @Nullable String obstacle(VolumeRecord volume, Node node) {
@@ -152,14 +153,10 @@ public final class VolumeRenames {
         return null;
     }
 
-    static boolean isDown(@Nullable Node node) {
-        return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
-    }
-
     private static void hold(Transaction transaction, Instant now, VolumeRename rename, String name, String reason) {
         VolumeRecord.Builder next =
-                record(transaction.state(), name).toBuilder().setRename(rename);
-        next.getHoldBuilder().setHolder(rename.getId()).setReason(reason).setSince(ProtoTimes.timestamp(now));
+                Holds.place(record(transaction.state(), name), rename.getId(), reason, now).toBuilder()
+                        .setRename(rename);
         for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
             if (copy.getNodeId().equals(rename.getNodeId())) {
                 // Its expiry would delete the renamed data.
@@ -250,7 +247,7 @@ public final class VolumeRenames {
     }
 
     private static VolumeRecord.Builder ended(VolumeRecord volume, Phase phase) {
-        VolumeRecord.Builder next = volume.toBuilder().clearHold();
+        VolumeRecord.Builder next = Holds.release(volume, volume.getRename().getId()).toBuilder();
         next.getRenameBuilder().setPhase(phase);
         return next;
     }

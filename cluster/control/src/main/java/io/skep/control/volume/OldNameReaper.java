@@ -5,41 +5,25 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.wire.Node;
 import io.skep.wire.Service;
-import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
-import io.skep.wire.VolumeRename;
 import java.time.Instant;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Lets a rename begin once the tasks of both names have stopped, and fails one whose node is lost. It removes the
- * record of an old name when no service can return to it.
- *
- * <p>Once the node has been told to begin, only it knows which name has the data. So the rename then waits for a node
- * that is down.
- */
-public final class VolumeRenameSupervisor implements Loop {
-    /** The old names of the active renames. */
-    private final Set<String> active = new TreeSet<>();
+/** Removes the record of a renamed volume's old name when no service can return to it. */
+public final class OldNameReaper implements Loop {
 
     private final Set<String> oldNamesToCheck = new TreeSet<>();
-    private boolean changed;
 
-    public VolumeRenameSupervisor(ClusterState state) {
+    public OldNameReaper(ClusterState state) {
         state.volumes().values().forEach(this::track);
     }
 
     private void track(VolumeRecord volume) {
-        if (VolumeRenames.isSource(volume)) {
-            active.add(volume.getName());
-            changed = true;
-        } else if (!volume.getRenamedTo().isEmpty()) {
+        if (!volume.getRenamedTo().isEmpty()) {
             oldNamesToCheck.add(volume.getName());
         }
     }
@@ -47,7 +31,7 @@ public final class VolumeRenameSupervisor implements Loop {
     @Override
     public void observe(Event<?> event, ClusterState state) {
         if (event.kind() == Kind.VOLUME) {
-            active.remove(event.id());
+
             if (event.after() instanceof VolumeRecord volume) {
                 track(volume);
             }
@@ -57,9 +41,6 @@ public final class VolumeRenameSupervisor implements Loop {
                     track(volume);
                 }
             });
-        } else if (!active.isEmpty()) {
-            changed |= event.kind() == Kind.NODE
-                    || (event.object() instanceof Task task && task.getVolumeClaimsCount() > 0);
         }
     }
 
@@ -74,32 +55,8 @@ public final class VolumeRenameSupervisor implements Loop {
 
     @Override
     public void act(Transaction transaction, Instant now) {
-        if (changed) {
-            changed = false;
-            for (String name : List.copyOf(active)) {
-                VolumeRecord volume = transaction.state().volumes().get(name);
-                if (volume != null && VolumeRenames.isSource(volume)) {
-                    advance(transaction, volume.getRename());
-                }
-            }
-        }
         oldNamesToCheck.forEach(name -> forgetIfUnused(transaction, name));
         oldNamesToCheck.clear();
-    }
-
-    private static void advance(Transaction transaction, VolumeRename rename) {
-        ClusterState state = transaction.state();
-        Node node = state.nodes().get(rename.getNodeId());
-        boolean stopping = rename.getPhase() == VolumeRename.Phase.STOPPING;
-        if (node == null) {
-            VolumeRenames.fail(transaction, rename, "its node was removed from the swarm");
-        } else if (stopping && VolumeRenames.isDown(node)) {
-            VolumeRenames.fail(transaction, rename, "node " + VolumeRecords.nodeName(state, node.getId()) + " is down");
-        } else if (stopping
-                && VolumeJobSupervisor.haveStopped(state, rename.getFrom())
-                && VolumeJobSupervisor.haveStopped(state, rename.getTo())) {
-            VolumeRenames.begin(transaction, rename);
-        }
     }
 
     private static void forgetIfUnused(Transaction transaction, String name) {

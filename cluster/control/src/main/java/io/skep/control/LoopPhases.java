@@ -38,6 +38,7 @@ import io.skep.control.scheduler.ConstraintEnforcer;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.control.update.StackUpdateSupervisor;
+import io.skep.control.update.UpdateDowntime;
 import io.skep.control.volume.BackupMountPinner;
 import io.skep.control.volume.OldNameReaper;
 import io.skep.control.volume.ReplicaSupervisor;
@@ -152,6 +153,7 @@ final class LoopPhases {
                         new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedJob::of),
                         new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedRename::of),
                         new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedConversion::of),
+                        new ActivitySupervisor.Source<>(Kind.STACK_UPDATE, UpdateDowntime::of),
                         new ActivitySupervisor.Source<>(Kind.ACTIVITY_LEASE, ActivityLeases::supervised)));
     }
 

@@ -165,7 +165,7 @@ public final class AuthorizedView implements ClusterState.View {
         VolumeRecord.Builder shown =
                 volume.toBuilder().setBackupError(seesOutput ? error : DumpFailure.withoutOutput(error));
         if (volume.hasJob()) {
-            shown.getJobBuilder().clearDumps().clearError();
+            shown.getJobBuilder().clearDumps().clearOrigin().clearError();
         }
         if (volume.getReplication().hasPair()) {
             shown.getReplicationBuilder().getPairBuilder().clearSecret();

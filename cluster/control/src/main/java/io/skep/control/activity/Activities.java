@@ -6,6 +6,7 @@ import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
+import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.util.Comparator;
@@ -30,6 +31,10 @@ public final class Activities {
 
     /** Returns whether an event may begin or end an activity. */
     public static boolean mayChange(Event<?> event) {
+        if (event.before() instanceof Node before) {
+            return !(event.after() instanceof Node after)
+                    || before.getStatus().getState() != after.getStatus().getState();
+        }
         return event.object() instanceof Task task
                 ? task.hasOneOff()
                 : event.kind() == Kind.VOLUME

@@ -1,5 +1,8 @@
 package io.skep.control.activity;
 
+import io.skep.apitypes.ErrorCode;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -9,6 +12,7 @@ import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Places and releases holds. While a volume is held, its tasks are stopped and their replacements stay pending. */
 public final class Holds {
@@ -27,6 +31,17 @@ public final class Holds {
     /** Leaves the hold of another operation in place. */
     public static VolumeRecord release(VolumeRecord volume, String holderId) {
         return isHeldBy(volume, holderId) ? volume.toBuilder().clearHold().build() : volume;
+    }
+
+    /** Checks that a command does not change a record under the hold of another operation. */
+    public static void requireNoOther(@Nullable VolumeRecord volume, String holderId) {
+        if (volume != null && volume.hasHold() && (holderId.isEmpty() || !isHeldBy(volume, holderId))) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION,
+                    ErrorCode.BUSY,
+                    "volume " + volume.getName() + " is held: "
+                            + volume.getHold().getReason() + "; try again afterwards");
+        }
     }
 
     public static boolean isHeldBy(VolumeRecord volume, String holderId) {

@@ -4,8 +4,10 @@ import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.ActivityLease;
 import io.skep.wire.ReplicaPair;
+import io.skep.wire.RetiredReplica;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
@@ -38,12 +40,20 @@ public final class RecordedActivities {
                 && (state == ReplicaPair.State.CONVERTING || state == ReplicaPair.State.REVERTING);
     }
 
+    /** Returns whether an unfinished operation relies on a record, so that no cleanup may remove it or its owner. */
+    public static boolean relyOn(VolumeRecord volume) {
+        return volume.hasHold()
+                || hasMove(volume)
+                || hasJob(volume)
+                || !volume.getUpdatingStack().isEmpty();
+    }
+
     /** Returns the activities of a state, sorted by ID. */
     static List<Activity> all(ClusterState state) {
         Map<String, Activity> found = new TreeMap<>();
         // A move or rename is in the records of all its volumes.
         Consumer<Activity> add = activity -> found.putIfAbsent(activity.id(), activity);
-        state.volumes().values().forEach(volume -> addAll(volume, add));
+        state.volumes().values().forEach(volume -> addAll(state, volume, add));
         state.activityLeases().values().forEach(lease -> add.accept(lease(lease)));
         for (StackUpdate update : state.stackUpdates().values()) {
             if (!update.hasFinishedAt()) {
@@ -52,15 +62,18 @@ public final class RecordedActivities {
         }
         for (Task task : state.oneOffTasks()) {
             if (TaskStates.isDesired(task) && !TaskStates.isTerminal(task)) {
-                add.accept(Activity.ofRun(task).asWaiting(TaskStates.isStopped(state, task)));
+                // A new task counts as running until the scheduler finds no node, so that nothing slips in before it.
+                boolean isNew = task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE
+                        && task.getStatus().getErr().isEmpty();
+                add.accept(Activity.ofRun(task).asWaiting(!isNew && TaskStates.isStopped(state, task)));
             }
         }
         return List.copyOf(found.values());
     }
 
-    private static void addAll(VolumeRecord volume, Consumer<Activity> add) {
+    private static void addAll(ClusterState state, VolumeRecord volume, Consumer<Activity> add) {
         if (hasMove(volume)) {
-            add.accept(move(volume.getStack(), volume.getMove()));
+            add.accept(move(volume));
         }
         if (hasJob(volume)) {
             add.accept(job(volume, volume.getJob()));
@@ -71,16 +84,25 @@ public final class RecordedActivities {
         VolumeReplication replication = volume.getReplication();
         boolean wanted = replication.getWanted() != replication.hasPair()
                 && replication.getError().isEmpty();
-        // Without an owner, there is no data to convert.
-        if ((wanted || hasConversion(volume)) && !volume.getNodeId().isEmpty()) {
+        if (isInstalling(state, volume)) {
+            add.accept(conversion(volume).asWaiting(false));
+        } else if ((wanted || hasConversion(volume)) && !volume.getNodeId().isEmpty()) {
             add.accept(conversion(volume));
         }
     }
 
-    public static Activity move(String stack, VolumeMove move) {
+    /** A conversion to a pinned volume ends when its node has put the new directory in place. */
+    private static boolean isInstalling(ClusterState state, VolumeRecord volume) {
+        return volume.getReplication().getRetiredList().stream()
+                .anyMatch(replica -> replica.getAction() == RetiredReplica.Action.INSTALL
+                        && ActivitySupervisor.loss(state, List.of(replica.getNodeId())) == null);
+    }
+
+    public static Activity move(VolumeRecord volume) {
+        VolumeMove move = volume.getMove();
         List<String> names =
                 move.getVolumesList().stream().map(VolumeMove.Volume::getName).toList();
-        return Activity.ofStack(ActivityKind.MOVE, stack, names)
+        return Activity.ofStack(ActivityKind.MOVE, volume.getStack(), names)
                 .withId(move.getId())
                 .asWaiting(move.getPhase() == VolumeMove.Phase.WAITING);
     }

@@ -146,7 +146,7 @@ public final class CommandHandler {
             case INIT_CLUSTER -> cluster.init(transaction, command.getInitCluster());
             case UPDATE_ACCESS -> access.update(transaction, command);
             case UPDATE_REGISTRY -> registry.update(transaction, command.getUpdateRegistry());
-            case UPDATE_VOLUME -> volumes.update(transaction, now, command.getUpdateVolume());
+            case UPDATE_VOLUME -> volumes.update(transaction, now, command.getUpdateVolume(), command.getActivityId());
             case UPDATE_BACKUPS -> backups.update(transaction, now, command.getUpdateBackups());
             case CHANGE_ACTIVITY -> leases.handle(transaction, now, command.getChangeActivity());
             case MOVE_VOLUME -> moves.handle(transaction, now, command.getMoveVolume());

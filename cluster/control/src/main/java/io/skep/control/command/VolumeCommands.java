@@ -1,5 +1,9 @@
 package io.skep.control.command;
 
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
+import io.skep.control.activity.Holds;
 import io.skep.control.data.DataCommands;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -33,8 +37,14 @@ final class VolumeCommands {
         this.ids = ids;
     }
 
-    CommandResult update(Transaction transaction, Instant now, UpdateVolume command) {
+    /** @param activityId the lease of the import or removal that the command completes, or empty */
+    CommandResult update(Transaction transaction, Instant now, UpdateVolume command, String activityId) {
         String name = command.getName();
+        if (command.hasAdopt() || command.hasRelease() || command.hasRemove() || command.hasRemoveCopy()) {
+            ActivityKind kind = command.hasAdopt() ? ActivityKind.IMPORT : ActivityKind.REMOVAL;
+            new Activities(transaction.state()).require(Activity.of(kind, name).withId(activityId));
+            Holds.requireNoOther(transaction.state().volumes().get(name), activityId);
+        }
         boolean onlyRemembered = transaction.state().volumes().get(name) == null
                 && (DataRecords.isHostPath(name)
                         || transaction.state().dataRecords().get(name) != null);
@@ -64,7 +74,7 @@ final class VolumeCommands {
                 }
             }
             case REPLICATE ->
-                ReplicaCommands.replicate(transaction, find(transaction.state(), command), command.getReplicate());
+                ReplicaCommands.replicate(transaction, require(transaction.state(), command), command.getReplicate());
             case CHECK -> {
                 // The loops receive the survey of every accepted command.
             }
@@ -174,12 +184,6 @@ final class VolumeCommands {
     }
 
     private static VolumeRecord require(ClusterState state, UpdateVolume command) {
-        VolumeRecord volume = find(state, command);
-        VolumeRecords.requireNotHeld(volume);
-        return volume;
-    }
-
-    private static VolumeRecord find(ClusterState state, UpdateVolume command) {
         VolumeRecord volume = state.volumes().get(command.getName());
         if (volume == null) {
             throw new CommandException(

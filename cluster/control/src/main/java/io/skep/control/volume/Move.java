@@ -1,6 +1,10 @@
 package io.skep.control.volume;
 
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityConflict;
 import io.skep.control.activity.Holds;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -12,10 +16,12 @@ import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeMove.Phase;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transitions of one move. Each writes the records of all its volumes in one transaction.
@@ -54,6 +60,40 @@ final class Move {
                 .toList();
     }
 
+    /** Returns the activity that keeps a move from beginning an attempt or stopping its tasks, or null. */
+    static @Nullable Activity blocker(ClusterState state, VolumeMove move) {
+        List<VolumeRecord> volumes = records(state, move);
+        ActivityConflict conflict =
+                volumes.isEmpty() ? null : new Activities(state).conflict(RecordedActivities.move(volumes.getFirst()));
+        return conflict == null ? null : conflict.blocker();
+    }
+
+    static boolean mayHold(ClusterState state, VolumeMove move) {
+        return records(state, move).stream().noneMatch(VolumeRecord::hasHold) && blocker(state, move) == null;
+    }
+
+    /**
+     * Returns the move as it applies to the volumes now. While it waits, they may be restored, imported or converted on
+     * its source.
+     */
+    VolumeMove refreshed() {
+        List<VolumeRecord> volumes = records(transaction.state(), move);
+        if (move.getPhase() != Phase.WAITING
+                || volumes.size() != move.getVolumesCount()
+                || volumes.stream().anyMatch(volume -> !volume.getNodeId().equals(move.getSourceId()))) {
+            return move;
+        }
+        VolumeMove.Builder next = move.toBuilder().clearVolumes();
+        volumes.forEach(
+                volume -> next.addVolumesBuilder().setName(volume.getName()).setGeneration(volume.getGeneration()));
+        if (volumes.stream().allMatch(volume -> Replicas.isReplicated(volume) != move.getSwitchover())) {
+            next.setSwitchover(!move.getSwitchover())
+                    .setRetention(
+                            ProtoTimes.toProto(next.getSwitchover() ? Duration.ZERO : VolumeGroup.RETENTION_DEFAULT));
+        }
+        return next.build();
+    }
+
     /** Returns whether all volumes are still the generations that the move copies. */
     boolean isIntact() {
         List<VolumeRecord> volumes = records(transaction.state(), move);
@@ -78,7 +118,7 @@ final class Move {
             }
             case SUCCEEDED -> {
                 if (!fromSource && move.getPhase() == Phase.FINAL_COPY) {
-                    complete();
+                    complete(report);
                 }
             }
             case FAILED -> {
@@ -143,7 +183,7 @@ final class Move {
                 .clearFailedTargetIds();
     }
 
-    private void complete() {
+    private void complete(VolumeReport report) {
         ClusterState state = transaction.state();
         Node target = state.nodes().get(move.getTargetId());
         boolean held = records(state, move).stream().allMatch(volume -> Holds.isHeldBy(volume, move.getId()));
@@ -153,7 +193,7 @@ final class Move {
         }
         Instant expiry = now.plus(ProtoTimes.duration(move.getRetention()));
         write(
-                completed(),
+                completed().addAllSetAside(report.getSetAsideList()),
                 volume -> StaleCopyReaper.withExpiry(
                         VolumeRecords.withOwner(state, released(volume), target, now), move.getSourceId(), expiry));
     }

@@ -1,5 +1,8 @@
 package io.skep.control.volume;
 
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -69,6 +72,13 @@ public final class MoveCommands {
             throw refusal(prefix + ": it is already on node " + DisplayFormat.name(target));
         }
         VolumeGroup group = new VolumeGroup.Finder(state).of(List.of(volume));
+        if (!VolumeRecords.isMoving(volume)) {
+            new Activities(state)
+                    .requireNotRefused(Activity.ofStack(
+                            ActivityKind.MOVE,
+                            volume.getStack(),
+                            group.volumes().stream().map(VolumeRecord::getName).toList()));
+        }
         String obstacle = group.obstacle(state);
         if (obstacle != null) {
             throw refusal(prefix + ": " + obstacle);

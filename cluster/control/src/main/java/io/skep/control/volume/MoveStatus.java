@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.ByteSizes;
+import io.skep.control.activity.Activity;
 import io.skep.store.ClusterState;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeProgress;
@@ -14,6 +15,10 @@ public final class MoveStatus {
     public static String describe(ClusterState state, VolumeMove move) {
         String source = VolumeRecords.nodeName(state, move.getSourceId());
         String target = VolumeRecords.nodeName(state, move.getTargetId());
+        Activity blocker = move.getPhaseValue() <= VolumeMove.Phase.COPYING_VALUE ? Move.blocker(state, move) : null;
+        if (blocker != null) {
+            return "waiting for " + blocker.title();
+        }
         return switch (move.getPhase()) {
             case WAITING ->
                 move.getError().isEmpty()
@@ -23,7 +28,7 @@ public final class MoveStatus {
                         : "waiting to continue: " + move.getError();
             case COPYING ->
                 move.getCaughtUp()
-                        ? "copied; waiting for a backup or restore of the volume to end"
+                        ? "copied; waiting for " + target + " to be ready"
                         : "copying" + progress(move.getProgress());
             case STOPPING -> "stopping the tasks on " + source;
             case FINAL_COPY ->

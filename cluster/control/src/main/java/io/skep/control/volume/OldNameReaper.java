@@ -67,7 +67,7 @@ public final class OldNameReaper implements Loop {
                 && state.services().values().stream()
                         .flatMap(service -> mountedNames(state, service))
                         .noneMatch(name::equals)) {
-            transaction.remove(Kind.VOLUME, name);
+            OldVolumeNames.forget(transaction, volume);
         }
     }
 

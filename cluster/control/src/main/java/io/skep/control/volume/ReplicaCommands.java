@@ -1,6 +1,8 @@
 package io.skep.control.volume;
 
 import io.skep.common.ShellWords;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.ClusterState;
@@ -28,6 +30,7 @@ public final class ReplicaCommands {
             throw refusal("cannot replicate volume " + volume.getName() + ": it is the host path "
                     + volume.getHostPath() + "; copy it into a volume with \"skep volume import\"");
         }
+        new Activities(transaction.state()).requireNotRefused(RecordedActivities.conversion(volume));
         VolumeRecord.Builder next = volume.toBuilder();
         next.getReplicationBuilder().setWanted(wanted).clearError().clearFailedAt();
         if (next.getReplication().hasPair()) {

@@ -1,7 +1,12 @@
 package io.skep.control.volume;
 
 import io.skep.common.ReplicaPorts;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityConflict;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.activity.Holds;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
@@ -22,6 +27,7 @@ import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts a pinned volume into a replicated one, and back. The owner copies the data while the tasks run, and the rest
@@ -45,14 +51,24 @@ final class ReplicaConversion {
                 && present != State.RECOVERING
                 && !replication.getPair().getPrimaryOutdated()
                 && !replication.getPair().getPrimaryUnavailable()
-                && !volume.hasHold()
                 && !volume.getAmbiguous()
                 && volume.getRenamedTo().isEmpty()
-                && !VolumeRecords.isMoving(volume)
-                && !VolumeJobs.isActive(volume)
-                && (!VolumeRecords.isReserved(volume) || volume.getNodeId().isEmpty())
                 && RestoredVolumes.awaitedNodes(state, volume).isEmpty()
-                && replication.getRetiredList().stream().noneMatch(replica -> replica.getAction() == Action.INSTALL);
+                && replication.getRetiredList().stream().noneMatch(replica -> replica.getAction() == Action.INSTALL)
+                && blocker(state, volume) == null;
+    }
+
+    /** Returns the activity that a conversion waits for, or null. */
+    static @Nullable Activity blocker(ClusterState state, VolumeRecord volume) {
+        ActivityConflict conflict = new Activities(state).conflict(RecordedActivities.conversion(volume));
+        if (conflict == null) {
+            return null;
+        }
+        // The first task of a new volume waits for its replica, and these two wait for that task.
+        ActivityKind kind = conflict.blocker().kind();
+        return volume.getNodeId().isEmpty() && (kind == ActivityKind.SAFE_UPDATE || kind == ActivityKind.RUN)
+                ? null
+                : conflict.blocker();
     }
 
     static VolumeRecord begin(ClusterState state, VolumeRecord volume, IdSource ids, Instant now) {

@@ -6,6 +6,7 @@ import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.ReplicaPorts;
 import io.skep.common.ShellWords;
+import io.skep.control.activity.Activity;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -29,8 +30,9 @@ public final class ReplicaStatus {
         ReplicaPair pair = replication.getPair();
         String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
         if (!Replicas.isConverting(volume) && replication.getWanted() != replication.hasPair()) {
+            Activity blocker = ReplicaConversion.blocker(state, volume);
             return replication.getError().isEmpty()
-                    ? "waiting for its node, or for other work on the volume to end"
+                    ? "waiting for " + (blocker == null ? "its node" : blocker.title())
                     : replication.getError();
         } else if (!replication.hasPair()) {
             return "not replicated";

@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.Activities;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
@@ -72,9 +73,9 @@ public final class ReplicaSupervisor implements Loop {
         }
         Event<Node> node = event.as(Kind.NODE);
         urgent |= node != null && Nodes.affectsPlacement(node);
-        stale |= event.kind() == Kind.SERVICE || event.kind() == Kind.VOLUME;
+        stale |= event.kind() == Kind.SERVICE || Activities.mayChange(event);
         if (event.object() instanceof Task task && (event.after() == null || TaskStates.isTerminal(task))) {
-            // It frees resources, and a conversion may wait for it.
+            // It frees resources.
             stale = true;
             urgent |= task.getVolumeClaimsList().stream().anyMatch(claim -> names.contains(claim.getName()));
         }

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.control.activity.Activities;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
@@ -28,6 +29,7 @@ public final class StaleCopyReaper implements Loop {
     private final Set<String> expiring = new TreeSet<>();
 
     private boolean changed = true;
+    private boolean awaitsActivity;
     private @Nullable Instant wake;
 
     public StaleCopyReaper(ClusterState state) {
@@ -43,6 +45,7 @@ public final class StaleCopyReaper implements Loop {
 
     @Override
     public void observe(Event<?> event, ClusterState state) {
+        changed |= awaitsActivity && Activities.mayChange(event);
         if (event.kind() == Kind.VOLUME) {
             changed |= expiring.remove(event.id());
         }
@@ -63,6 +66,7 @@ public final class StaleCopyReaper implements Loop {
             return;
         }
         changed = false;
+        awaitsActivity = false;
         wake = null;
         for (String name : expiring) {
             if (transaction.isFull()) {
@@ -90,7 +94,13 @@ public final class StaleCopyReaper implements Loop {
                 copy.setDeleting(true);
             }
         }
-        if (!next.build().equals(volume)) {
+        if (next.build().equals(volume)) {
+            return;
+        }
+        // A restore or an import may be putting its data in the place of the copy.
+        if (new Activities(transaction.state()).isBusy(volume.getName())) {
+            awaitsActivity = true;
+        } else {
             transaction.put(Kind.VOLUME, next.build());
         }
     }

@@ -39,7 +39,7 @@ final class Switchover {
                 move.end(Phase.FAILED, "a task got another pinned volume during the move; start the move again");
             } else if (rejection != null) {
                 move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + ": " + rejection);
-            } else if (inSync && volumes.stream().noneMatch(each -> each.hasHold() || VolumeRecords.isReserved(each))) {
+            } else if (inSync && Move.mayHold(cluster, state)) {
                 new Move(
                                 transaction,
                                 now,
@@ -81,6 +81,6 @@ final class Switchover {
                 .map(volume -> "copying volume " + volume.getName() + " to " + target + ": "
                         + Replicas.pair(volume).getPercent() + " %")
                 .findFirst()
-                .orElse("waiting for a backup or an update of the volume to end");
+                .orElse("waiting for " + target + " to become the standby");
     }
 }

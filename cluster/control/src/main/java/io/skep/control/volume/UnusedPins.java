@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -25,8 +26,6 @@ public final class UnusedPins {
                 (volume, tasks) -> !volume.getAmbiguous()
                         && !volume.hasRestored()
                         && !Replicas.hasReplicas(volume)
-                        && !VolumeRecords.isReserved(volume)
-                        && !VolumeJobs.isActive(volume)
                         && volume.getStartedGeneration() != volume.getGeneration()
                         && reachBackToPin(volume, tasks)
                         && tasks.stream().allMatch(UnusedPins::wasRejected));
@@ -60,8 +59,7 @@ public final class UnusedPins {
             if (volume != null
                     && volume.getKind() == VolumeRecord.Kind.PINNED
                     && volume.getData() == VolumeRecord.Data.NEW
-                    && !volume.hasHold()
-                    && !VolumeRecords.isMoving(volume)
+                    && !RecordedActivities.relyOn(volume)
                     && VolumeRecords.isCurrent(volume, task)
                     && isUnused.test(
                             volume,

@@ -2,6 +2,9 @@ package io.skep.control.volume;
 
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.activity.ActivitySupervisor;
 import io.skep.control.activity.Holds;
 import io.skep.control.activity.RecordedActivities;
@@ -58,6 +61,15 @@ public final class VolumeJobs {
         fail(transaction, now, volume, "it was cancelled");
     }
 
+    /** Returns the activity that a backup of a volume would be. Reads all services. */
+    public static Activity backupRequest(ClusterState state, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        return volume == null
+                ? Activity.of(ActivityKind.BACKUP, name)
+                : RecordedActivities.job(
+                        volume, new BackupLabels(state).newJob(volume).build());
+    }
+
     /** Starts a backup and returns its ID. One that cannot run is recorded as failed, so that it raises a condition. */
     public static String startBackup(Transaction transaction, Instant now, String name, String id) {
         ClusterState state = transaction.state();
@@ -70,7 +82,7 @@ public final class VolumeJobs {
         if (isBackingUp(volume)) {
             return volume.getJob().getId();
         }
-        requireIdle(volume);
+        new Activities(state).require(backupRequest(state, name));
         if (volume.getData() == VolumeRecord.Data.NEW && !volume.getAmbiguous()) {
             throw new CommandException(Code.FAILED_PRECONDITION, "volume " + name + " has no data yet");
         }
@@ -100,7 +112,7 @@ public final class VolumeJobs {
                     .setGeneration(1)
                     .build();
         }
-        requireIdle(volume);
+        new Activities(state).require(Activity.of(ActivityKind.RESTORE, volume.getName()));
         volume = keepCopy(volume, node);
         VolumeRecord started = start(
                 volume,
@@ -131,16 +143,6 @@ public final class VolumeJobs {
             }
         }
         return next.build();
-    }
-
-    private static void requireIdle(VolumeRecord volume) {
-        VolumeRecords.requireNotHeld(volume);
-        if (isActive(volume)) {
-            throw new CommandException(
-                    Code.FAILED_PRECONDITION,
-                    "volume " + volume.getName() + " is being " + participle(volume.getJob())
-                            + "; try again afterwards");
-        }
     }
 
     private static String participle(VolumeJob job) {
@@ -176,8 +178,6 @@ public final class VolumeJobs {
             return "node " + DisplayFormat.name(node) + " has no container engine";
         } else if (hasOtherData(volume)) {
             return "the volume got another owner or writer meanwhile";
-        } else if (job.getPhase() == Phase.RUNNING && VolumeRecords.isMoving(volume)) {
-            return "the volume is being moved";
         }
         return job.getPhase() == Phase.RUNNING ? DumpTargets.denial(state, job) : null;
     }
@@ -234,7 +234,7 @@ public final class VolumeJobs {
                     hold(transaction, now, volume);
                 }
             }
-            case SUCCEEDED -> succeed(transaction, now, volume, report.getSnapshot());
+            case SUCCEEDED -> succeed(transaction, now, volume, report);
             case FAILED ->
                 fail(
                         transaction,
@@ -258,7 +258,7 @@ public final class VolumeJobs {
                 Holds.place(next.build(), volume.getJob().getId(), "it is being " + participle(volume.getJob()), now));
     }
 
-    private static void succeed(Transaction transaction, Instant now, VolumeRecord volume, String snapshot) {
+    private static void succeed(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
         ClusterState state = transaction.state();
         VolumeJob job = volume.getJob();
         Node node = state.nodes().get(job.getNodeId());
@@ -278,7 +278,7 @@ public final class VolumeJobs {
                 next.setFileSystemId(SharedVolumeRules.fileSystemId(node));
             }
         } else {
-            String id = snapshot.matches("[0-9a-f]{8,64}") ? snapshot : "";
+            String id = report.getSnapshot().matches("[0-9a-f]{8,64}") ? report.getSnapshot() : "";
             next = ended(volume, Phase.SUCCEEDED, now);
             next.getJobBuilder().setSnapshot(id);
             next.getLastBackupBuilder()
@@ -287,7 +287,8 @@ public final class VolumeJobs {
                     .setGeneration(volume.getGeneration());
         }
         // After a restore, too, the repository has the volume's data.
-        transaction.put(Kind.VOLUME, next.clearBackupError().build());
+        transaction.put(
+                Kind.VOLUME, BackupRecords.succeeded(next.clearBackupError().build(), report, now));
     }
 
     static void fail(Transaction transaction, Instant now, VolumeRecord volume, String error) {
@@ -302,7 +303,12 @@ public final class VolumeJobs {
     private static VolumeRecord.Builder ended(VolumeRecord volume, Phase phase, Instant now) {
         VolumeRecord.Builder next = volume.toBuilder();
         // Dump commands may contain passwords.
-        next.getJobBuilder().setPhase(phase).setSince(ProtoTimes.timestamp(now)).clearDumps();
+        next.getJobBuilder()
+                .setPhase(phase)
+                .setSince(ProtoTimes.timestamp(now))
+                .clearDumps()
+                .clearOrigin()
+                .clearReview();
         return Holds.release(next.build(), volume.getJob().getId()).toBuilder();
     }
 }

@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.HumanDuration;
+import io.skep.control.activity.Activities;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -12,7 +13,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
-import io.skep.wire.Task;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeMove.Phase;
 import io.skep.wire.VolumeRecord;
@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The nodes' reports and {@link SupervisedMove} cause the other transitions; see {@link Move}. A node takes part in
- * at most {@value #MOVES_PER_NODE_MAX} moves at a time, and the others wait. A move also waits for a safe update.
+ * at most {@value #MOVES_PER_NODE_MAX} moves at a time, and the others wait. A move also waits for the other activities
+ * on its volumes.
  */
 public final class VolumeMover implements Loop {
     /** How long a move waits for a node that is down. It covers a reboot. */
@@ -68,8 +69,7 @@ public final class VolumeMover implements Loop {
             }
         } else if (!moving.isEmpty()) {
             Event<Node> node = event.as(Kind.NODE);
-            changed |= (node != null && Nodes.affectsPlacement(node))
-                    || (event.object() instanceof Task task && task.getVolumeClaimsCount() > 0);
+            changed |= (node != null && Nodes.affectsPlacement(node)) || Activities.mayChange(event);
         }
     }
 
@@ -119,17 +119,26 @@ public final class VolumeMover implements Loop {
             move.update(state.toBuilder()
                     .setDraining(!state.getDraining())
                     .setTasksStay(state.getTasksStay() || state.getDraining()));
+        } else if (!move.refreshed().equals(state)) {
+            move.update(move.refreshed().toBuilder());
         } else if (!move.isIntact()) {
             move.end(
                     Phase.FAILED,
                     state.getSwitchover()
                             ? "the volume failed over, or was restored, released or removed during the move"
-                            : "the volume was restored, released or removed during the move");
+                            : "the volume was restored, renamed, released or removed during the move");
         } else if (VolumeGroup.isDrained(target)) {
             move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + " was drained");
         } else if (down != null) {
             if (state.getPhase() == Phase.WAITING) {
                 awaitNode(move, state, now, "node " + DisplayFormat.name(down) + " is down");
+            }
+        } else if (Move.records(cluster, state).stream()
+                .anyMatch(volume -> Replicas.isReplicated(volume) != state.getSwitchover())) {
+            if (Move.blocker(cluster, state) == null) {
+                move.end(
+                        Phase.FAILED,
+                        "only some of its volumes were converted meanwhile; convert the others, and start the move again");
             }
         } else if (state.getSwitchover()) {
             Switchover.advance(transaction, now, state, check);
@@ -155,9 +164,9 @@ public final class VolumeMover implements Loop {
     private void startAttempt(
             ClusterState cluster, Move move, VolumeMove state, Instant now, Map<String, Integer> running) {
         if (isDue(ProtoTimes.instant(state.getSince()).plusSeconds(state.getAttempt()), now)
-                && Move.records(cluster, state).stream().noneMatch(VolumeRecords::isReserved)
                 && running.getOrDefault(state.getSourceId(), 0) < MOVES_PER_NODE_MAX
-                && running.getOrDefault(state.getTargetId(), 0) < MOVES_PER_NODE_MAX) {
+                && running.getOrDefault(state.getTargetId(), 0) < MOVES_PER_NODE_MAX
+                && Move.blocker(cluster, state) == null) {
             List<String> relays = relays(cluster, state);
             if (!relays.isEmpty()) {
                 count(running, state);
@@ -180,8 +189,7 @@ public final class VolumeMover implements Loop {
     /** Stops the tasks only if they can start on the target, which may have changed during a long copy. */
     private void hold(ClusterState cluster, Move move, VolumeMove state, Node target) {
         List<VolumeRecord> volumes = Move.records(cluster, state);
-        if (volumes.stream().anyMatch(VolumeRecord::hasHold)
-                || target.getStatus().getState() != NodeStatus.State.READY) {
+        if (!Move.mayHold(cluster, state) || target.getStatus().getState() != NodeStatus.State.READY) {
             return;
         }
         VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);

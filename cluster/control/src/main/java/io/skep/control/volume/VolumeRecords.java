@@ -5,7 +5,6 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -15,7 +14,6 @@ import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
-import io.skep.wire.TaskState;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
@@ -104,9 +102,7 @@ public final class VolumeRecords {
         return !volume.getRenamedTo().isEmpty()
                 && volume.getStaleCopiesCount() == 0
                 && !Replicas.hasReplicas(volume)
-                && !volume.hasHold()
-                && !VolumeJobs.isActive(volume)
-                && !isReserved(volume);
+                && !RecordedActivities.relyOn(volume);
     }
 
     public static boolean isMoving(VolumeRecord volume) {
@@ -200,48 +196,11 @@ public final class VolumeRecords {
         }
         Set<NamedMount> all = new LinkedHashSet<>(
                 first.stream().filter(mount -> !mount.perSlot()).toList());
-        state.tasksOfService(service.getId()).stream()
-                .filter(task -> task.getDesiredState() != TaskState.REMOVE)
-                .map(Task::getSlot)
-                .distinct()
-                .sorted()
-                .forEach(slot -> all.addAll(NamedMount.of(service, slot)));
+        ServiceSlots.of(state, service).forEach(slot -> all.addAll(NamedMount.of(service, slot)));
         all.removeIf(mount -> mount.isAnonymous()
                 && !mount.isKeptBy(service.getSpec())
                 && state.volumes().get(mount.name()) == null);
         return List.copyOf(all);
-    }
-
-    /**
-     * Checks that no move, backup, restore or safe update holds a volume.
-     *
-     * @throws CommandException with the reason of the hold
-     */
-    public static void requireNotHeld(VolumeRecord volume) {
-        if (isReserved(volume)) {
-            throw new CommandException(
-                    Code.FAILED_PRECONDITION,
-                    "volume " + volume.getName() + " is part of a safe update of "
-                            + StackUpdates.title(volume.getUpdatingStack()) + "; try again afterwards");
-        }
-        if (isMoving(volume)) {
-            throw new CommandException(
-                    Code.FAILED_PRECONDITION,
-                    "volume " + volume.getName() + " is being moved; wait, or run \"skep volume move "
-                            + volume.getName() + " --cancel\"");
-        }
-        if (Replicas.isConverting(volume) && !volume.getNodeId().isEmpty()) {
-            throw new CommandException(
-                    Code.FAILED_PRECONDITION,
-                    "volume " + volume.getName()
-                            + " is being converted; try again when \"skep volume replicate\" is done");
-        }
-        if (volume.hasHold()) {
-            throw new CommandException(
-                    Code.FAILED_PRECONDITION,
-                    "volume " + volume.getName() + " is held: "
-                            + volume.getHold().getReason() + "; try again afterwards");
-        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.control.activity.Activities;
 import io.skep.control.activity.ActivitySupervisor;
 import io.skep.control.activity.Holds;
 import io.skep.control.activity.RecordedActivities;
@@ -60,6 +61,7 @@ public final class VolumeRenames {
             return from.getRename().getId();
         }
         Node node = Lookups.require(state, Kind.NODE, request.getNodeId());
+        new Activities(state).require(RecordedActivities.rename("", request).withId(""));
         String obstacle = obstacle(state, request, node);
         if (obstacle != null) {
             throw new CommandException(
@@ -122,7 +124,7 @@ public final class VolumeRenames {
     }
 
     private static @Nullable String obstacle(VolumeRecord volume, Node node) {
-        VolumeRecords.requireNotHeld(volume);
+
         String subject = "volume " + volume.getName();
         if (SharedVolumeRules.isShared(volume)) {
             return subject + " is shared; stop its services, and move the files in shared-volume-root";
@@ -130,8 +132,6 @@ public final class VolumeRenames {
             return subject + " is the host path " + volume.getHostPath() + "; use skep volume import or export";
         } else if (Replicas.hasReplicas(volume)) {
             return subject + " is replicated; run \"skep volume replicate --undo " + volume.getName() + "\" first";
-        } else if (VolumeJobs.isActive(volume)) {
-            return subject + " is being backed up or restored; try again afterwards";
         }
         return volume.getStaleCopiesList().stream()
                         .anyMatch(copy -> copy.getDeleting() && copy.getNodeId().equals(node.getId()))
@@ -230,6 +230,9 @@ public final class VolumeRenames {
                         .setRenamedTo(rename.getTo())
                         .clearBackupError()
                         .build());
+        if (NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES) {
+            UpdateOperations.follow(transaction, from, to.build());
+        }
     }
 
     static void fail(Transaction transaction, VolumeRename rename, String error) {

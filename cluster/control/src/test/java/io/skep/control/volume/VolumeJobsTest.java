@@ -306,7 +306,7 @@ final class VolumeJobsTest {
         cluster.advance(Duration.ofSeconds(601));
         assertRunsOn("a");
         report(late, State.SUCCEEDED);
-        assertThat(volume().getBackupError()).contains("limit of 10 minutes");
+        assertThat(volume().getBackupError()).contains("tasks were stopped took more than 10 minutes");
         assertThat(volume().hasLastBackup()).isFalse();
     }
 
@@ -362,11 +362,17 @@ final class VolumeJobsTest {
     }
 
     @Test
-    void aMoveEndsABackup() {
+    void aMoveWaitsForABackup() {
         run(backUp());
         run(Command.newBuilder()
                 .setMoveVolume(MoveVolume.newBuilder().setName("data").setTargetId("b")));
-        assertThat(volume().getBackupError()).isEqualTo("the volume is being moved");
+        assertThat(MoveStatus.describe(cluster.state(), volume().getMove()))
+                .isEqualTo("waiting for the backup of volume data");
+
+        report(operation("a"), State.SUCCEEDED);
+
+        assertThat(volume().getLastBackup().getSnapshot()).isEqualTo(SNAPSHOT);
+        assertThat(operation("a").hasSend()).isTrue();
     }
 
     @Test
@@ -376,7 +382,7 @@ final class VolumeJobsTest {
         assertThat(cluster.rejection(restore("data", "a"))).contains("node host-a is down");
         assertThat(cluster.rejection(restore("data", "docker"))).contains("backups need a Skep node");
         run(restore("data", "b"));
-        assertThat(cluster.rejection(backUp())).contains("is being restored");
+        assertThat(cluster.rejection(backUp())).contains("the restore of volume data is in progress");
         report(operation("b"), State.READY);
         cluster.runUntilIdle();
         assertThat(volume().getNodeId()).isEqualTo("a");

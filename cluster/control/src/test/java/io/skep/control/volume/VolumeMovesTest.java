@@ -260,7 +260,7 @@ final class VolumeMovesTest {
         run(move("wal", "b"));
         assertThat(volume("data").getMove().getId()).isEqualTo(id);
         assertThat(cluster.rejection(move("wal", "c"))).contains("already being moved to host-b");
-        assertThat(cluster.rejection(adopt("c"))).contains("is being moved");
+        assertThat(cluster.rejection(adopt("c"))).contains("the move of volume data is in progress");
     }
 
     @Test

@@ -126,8 +126,7 @@ final class VolumeRenamesTest {
         run(rename("old", "new"));
 
         assertThat(operations()).hasSize(1).isEqualTo(before);
-        assertThat(cluster.rejection(rename("old", "other")))
-                .contains("volume old is held: it is being renamed to new");
+        assertThat(cluster.rejection(rename("old", "other"))).contains("the rename of volume old is in progress");
 
         cluster.setNodeState("a", NodeStatus.State.READY);
         report(State.SUCCEEDED);

@@ -1,6 +1,7 @@
 package io.skep.linux;
 
 import java.io.IOException;
+import java.util.Set;
 
 /** A failed system call, with its errno. */
 public final class LinuxException extends IOException {
@@ -8,6 +9,7 @@ public final class LinuxException extends IOException {
     public static final int ENOENT = 2;
     public static final int ESRCH = 3;
     static final int EINTR = 4;
+    private static final int EIO = 5;
 
     /** A FIFO that is opened for writing has no reader. */
     public static final int ENXIO = 6;
@@ -35,6 +37,10 @@ public final class LinuxException extends IOException {
     public static final int EADDRNOTAVAIL = 99;
     public static final int ENOBUFS = 105;
     public static final int ENOTCONN = 107;
+    private static final int ETIMEDOUT = 110;
+    private static final int EHOSTDOWN = 112;
+    private static final int EHOSTUNREACH = 113;
+    private static final int ESTALE = 116;
 
     private final int number;
 
@@ -48,11 +54,23 @@ public final class LinuxException extends IOException {
         return number;
     }
 
+    /** Returns whether the disk, server or FUSE process behind a file system has failed. */
+    public boolean isFileSystemFailure() {
+        return Set.of(EIO, ENXIO, ENODEV, ENOTCONN, ETIMEDOUT, EHOSTDOWN, EHOSTUNREACH, ESTALE)
+                .contains(number);
+    }
+
+    /** Returns the error without its operation. */
+    public String description() {
+        return describe(number);
+    }
+
     private static String describe(int number) {
         return switch (number) {
             case EPERM -> "operation not permitted";
             case ENOENT -> "no such file or directory";
             case ESRCH -> "no such process";
+            case EIO -> "input/output error";
             case ENXIO -> "no such device or address";
             case EACCES -> "permission denied";
             case EBUSY -> "device or resource busy";
@@ -72,10 +90,11 @@ public final class LinuxException extends IOException {
             case EADDRNOTAVAIL -> "cannot assign requested address";
             case 101 -> "network is unreachable";
             case ENOTCONN -> "transport endpoint is not connected";
-            case 110 -> "connection timed out";
+            case ETIMEDOUT -> "connection timed out";
             case 111 -> "connection refused";
-            case 113 -> "no route to host";
-            case 116 -> "stale file handle";
+            case EHOSTDOWN -> "host is down";
+            case EHOSTUNREACH -> "no route to host";
+            case ESTALE -> "stale file handle";
             default -> "errno " + number;
         };
     }

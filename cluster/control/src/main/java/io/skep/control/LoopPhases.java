@@ -13,6 +13,7 @@ import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.cluster.RootCaRotator;
 import io.skep.control.command.CommandHandler;
+import io.skep.control.data.DataPlacement;
 import io.skep.control.data.DataRecorder;
 import io.skep.control.follow.DeploymentRetries;
 import io.skep.control.follow.WaitingDeployments;
@@ -83,7 +84,7 @@ final class LoopPhases {
         this.slots = new Slots(state, ids);
         this.restarts = new RestartSupervisor(state, slots);
         this.updater = new Updater(state, slots, restarts);
-        this.binds = new BindLocator(state, new TaskReplacer(slots));
+        this.binds = new BindLocator(state, new TaskReplacer(slots), DataPlacement::isMisplaced);
         this.data = new DataRecorder(state);
         this.pinner = new VolumePinner(state, ids);
     }

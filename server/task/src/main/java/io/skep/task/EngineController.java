@@ -24,6 +24,7 @@ import io.skep.wire.PortStatus;
 import io.skep.wire.Reachability;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
+import io.skep.wire.TaskStorage;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,6 +53,7 @@ final class EngineController implements TaskController {
     private final EngineExecutor executor;
     private final String taskId;
     private final TaskIsolator isolator;
+    private final StorageWatch storage;
     private volatile Task task;
     private volatile @Nullable Container container;
 
@@ -79,6 +81,7 @@ final class EngineController implements TaskController {
         this.executor = executor;
         this.taskId = task.getId();
         this.task = task;
+        this.storage = new StorageWatch(task);
         this.resumedReport = TaskObserver.reported(task);
         this.isolator = executor.networks().isolator(task);
     }
@@ -338,6 +341,10 @@ final class EngineController implements TaskController {
         Containers containers = executor.containers();
         try {
             cancellation.interruptibly(now -> containers.requireMountSources(host));
+            cancellation.interruptibly(_ -> storage.requireData(task));
+        } catch (InterruptedException e) {
+            cancellation.check();
+            throw e;
         } catch (EngineException e) {
             cancellation.check();
             if (e.kind() == EngineException.Kind.UNAVAILABLE) {
@@ -481,7 +488,7 @@ final class EngineController implements TaskController {
             announce(found);
         }
         TaskObserver running =
-                task.hasOneOff() ? null : new TaskObserver(executor, task, found, report(), statusListener);
+                task.hasOneOff() ? null : new TaskObserver(executor, task, found, storage, report(), statusListener);
         observer = running;
         awaitChange(found, cancellation, state -> !isRunning(state) || isUnhealthy(state), running);
         ContainerState state = found.record().getState();
@@ -547,6 +554,7 @@ final class EngineController implements TaskController {
             watched.forEach(id -> executor.unwatch(id, watcher));
         }
         if (!isRunning(found.record().getState())) {
+            storage.taskEnded();
             closeViews(found);
         }
     }
@@ -597,6 +605,7 @@ final class EngineController implements TaskController {
         Container found = find();
         if (found != null) {
             stop(found, signal, timeout);
+            storage.taskEnded();
         }
     }
 
@@ -695,6 +704,10 @@ final class EngineController implements TaskController {
         Reachability report = report();
         if (report != null) {
             status.getContainerBuilder().setReachability(report);
+        }
+        TaskStorage mounts = storage.report();
+        if (state.getStatus() != ContainerStatus.CREATED && !mounts.equals(TaskStorage.getDefaultInstance())) {
+            status.getContainerBuilder().setStorage(mounts);
         }
         List<PortConfig> asked = TaskContainer.hostPorts(task);
         if (!asked.isEmpty() && isRunning(state)) {

@@ -1,15 +1,12 @@
 package io.skep.task;
 
 import io.skep.common.ShellWords;
+import io.skep.engine.volume.StorageProbe;
 import io.skep.task.HostPathReader.Found;
 import io.skep.wire.HostPathState;
 import io.skep.wire.VolumeClaim;
-import io.skep.wire.VolumeSurvey;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,12 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The same directory passes even if it has been emptied, as an inbox is. Another directory passes if it has files,
  * as a copy on a new disk does, or if there were none to lose. The bare mount point of a missing disk does not pass.
  */
-public final class HostPathCheck {
-    /** The reads that have not returned, so that retries on a dead mount block no further threads. */
-    private static final Map<String, StorageProbe<Found>> BLOCKED = new ConcurrentHashMap<>();
-
-    /** One slow path must not keep a node from answering for the others. */
-    private static final Duration SURVEY_WAIT = Duration.ofSeconds(1);
+final class HostPathCheck {
+    private static final StorageProbe.ByPath<Found> READS = new StorageProbe.ByPath<>();
 
     private HostPathCheck() {}
 
@@ -58,41 +51,9 @@ public final class HostPathCheck {
         }
     }
 
-    /** Answers a manager that asks whether this node has files at a path. A path that cannot be read has none. */
-    public static VolumeSurvey.Path survey(String path) throws InterruptedException {
-        VolumeSurvey.Path.Builder answer =
-                VolumeSurvey.Path.newBuilder().setPath(path).setHasFiles(false);
-        StorageProbe<Found> probe = probe(path);
-        probe.await(SURVEY_WAIT);
-        try {
-            if (!probe.isDone() && !probe.isOverdue()) {
-                return answer.clearHasFiles().build();
-            }
-            Found found = probe.get();
-            return answer.setExists(found.exists())
-                    .setHasFiles(
-                            found.state().getHasFiles() && found.unmounted().isEmpty())
-                    .build();
-        } catch (IOException _) {
-            return answer.build();
-        }
-    }
-
-    private static StorageProbe<Found> probe(String path) throws InterruptedException {
-        BLOCKED.values().removeIf(StorageProbe::isDone);
-        StorageProbe<Found> probe = BLOCKED.get(path);
-        if (probe == null) {
-            probe = StorageProbe.start(() -> HostPathReader.read(path));
-            if (!probe.isDone()) {
-                BLOCKED.put(path, probe);
-            }
-        }
-        return probe;
-    }
-
     static Found read(String path) throws IOException, InterruptedException {
         try {
-            return probe(path).get();
+            return READS.start(path, () -> HostPathReader.read(path)).get();
         } catch (IOException e) {
             throw new IOException(
                     "failed to read host path " + path + ": " + e.getMessage()
@@ -107,15 +68,11 @@ public final class HostPathCheck {
         if (before.isEmpty()) {
             // Nothing is remembered of this node, but the host's configuration tells.
             return found.unmounted().isEmpty() || now.getHasFiles() ? null : notMounted(found.unmounted());
-        } else if (!now.getHasFiles() && isUnmounted(expected.getInnerMountPoint(), found)) {
+        } else if (!now.getHasFiles() && found.lacksMount(expected.getInnerMountPoint())) {
             return notMounted(expected.getInnerMountPoint());
         }
-        boolean bare = isUnmounted(before, found) && Path.of(before).startsWith(now.getMountPoint());
+        boolean bare = found.lacksMount(before) && Path.of(before).startsWith(now.getMountPoint());
         return bare && !(found.unmounted().isEmpty() && isCopy(expected, found)) ? notMounted(before) : null;
-    }
-
-    private static boolean isUnmounted(String mountPoint, Found found) {
-        return !mountPoint.isEmpty() && !found.mountPoints().contains(Path.of(mountPoint));
     }
 
     private static String notMounted(String mountPoint) {
@@ -132,19 +89,18 @@ public final class HostPathCheck {
     }
 
     private static @Nullable String missingFiles(HostPathState expected, Found found) {
-        if (!expected.getHasFiles()
+        boolean sameShare = expected.getMountPoint().isEmpty()
+                && expected.getShared()
+                && found.exists()
+                && found.state().getShared();
+        if (sameShare
+                || !expected.getHasFiles()
                 || expected.getTemporary()
                 || found.state().getHasFiles()
-                || isSameDirectory(expected, found.state())) {
+                || found.isSameDirectory(expected)) {
             return null;
         }
         return "had files, and " + (found.exists() ? "is now another, empty directory" : "is missing")
                 + "; check that its disk is mounted, put the files back";
-    }
-
-    static boolean isSameDirectory(HostPathState one, HostPathState other) {
-        return one.getMountPoint().equals(other.getMountPoint())
-                && one.getFileSystem().equals(other.getFileSystem())
-                && one.getDirectoryId().equals(other.getDirectoryId());
     }
 }

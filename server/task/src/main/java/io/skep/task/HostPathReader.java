@@ -9,26 +9,18 @@ import io.skep.linux.LinuxFiles;
 import io.skep.wire.HostPathState;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Reads the state of a host path. Each method may block on its file system; see {@link StorageProbe}. */
 final class HostPathReader {
-    private static final int DIRECTORIES_MAX = 256;
+
     private static final int NAMES_READ_MAX = 2000;
     private static final int NAMES_KEPT_MAX = 8;
-    private static final String LOST_AND_FOUND = "lost+found";
 
     /** Others, such as FAT and FUSE, number their inodes again at each mount. */
     private static final Set<String> LASTING_INODES = Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "f2fs", "zfs");
@@ -46,14 +38,26 @@ final class HostPathReader {
      * @param mountPoints all those of the host
      * @param unmounted a mount point around the path that the host declares and has not mounted, or empty
      */
-    record Found(boolean exists, HostPathState state, List<Integer> names, List<Path> mountPoints, String unmounted) {}
+    record Found(boolean exists, HostPathState state, List<Integer> names, List<Path> mountPoints, String unmounted) {
+
+        boolean isSameDirectory(HostPathState other) {
+            return exists
+                    && state.getMountPoint().equals(other.getMountPoint())
+                    && state.getFileSystem().equals(other.getFileSystem())
+                    && state.getDirectoryId().equals(other.getDirectoryId());
+        }
+
+        boolean lacksMount(String mountPoint) {
+            return !mountPoint.isEmpty() && !mountPoints.contains(Path.of(mountPoint));
+        }
+    }
 
     static Found read(String path) throws IOException {
         HostPathState.Builder state = HostPathState.newBuilder().setPath(path);
         Path real = HostPath.resolve(Path.of(path));
         boolean exists = !Files.notExists(real);
         // Before the mount table is read, because it triggers an automount.
-        Path file = exists ? firstFile(real) : null;
+        Path file = exists ? HostPath.firstFile(real) : null;
         List<MountInfo> mounts = HostMounts.all();
         MountInfo mount = HostMounts.containing(mounts, real);
         state.setMountPoint(mount.target().toString())
@@ -79,6 +83,14 @@ final class HostPathReader {
                 .findFirst()
                 .orElse("");
         return new Found(exists, state.build(), names, points, unmounted);
+    }
+
+    /** Returns the present state of the same directory, or the known one if the path now leads elsewhere. */
+    static HostPathState refresh(HostPathState known) throws IOException {
+        Found found = read(known.getPath());
+        return found.isSameDirectory(known) && !found.lacksMount(known.getInnerMountPoint())
+                ? found.state().toBuilder().setWritable(known.getWritable()).build()
+                : known;
     }
 
     private static void identify(HostPathState.Builder state, Path real, MountInfo mount) throws IOException {
@@ -117,45 +129,9 @@ final class HostPathReader {
         }
     }
 
-    /**
-     * Returns a file at or below a path, or null. Empty directories do not count, because engines and scripts create
-     * them in the mount point of a missing disk. A tree that is too large to search, or closed to root, counts as a
-     * file.
-     */
-    static @Nullable Path firstFile(Path path) throws IOException {
-        Deque<Path> directories = new ArrayDeque<>(List.of(path));
-        int seen = 0;
-        while (!directories.isEmpty()) {
-            Path directory = directories.removeFirst();
-            // Opening a FIFO would block.
-            if (Files.exists(directory) && !Files.isDirectory(directory)) {
-                return directory;
-            }
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, HostPathReader::counts)) {
-                for (Path entry : entries) {
-                    if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) || ++seen > DIRECTORIES_MAX) {
-                        return entry;
-                    }
-                    directories.add(entry);
-                }
-            } catch (AccessDeniedException _) {
-                return directory;
-            } catch (NoSuchFileException _) {
-                // Deleted meanwhile.
-            } catch (DirectoryIteratorException e) {
-                throw Objects.requireNonNull(e.getCause());
-            }
-        }
-        return null;
-    }
-
-    private static boolean counts(Path entry) {
-        return !entry.endsWith(LOST_AND_FOUND);
-    }
-
     private static List<Integer> nameHashes(Path directory) throws IOException {
         try (Stream<Path> entries = Files.list(directory)) {
-            List<Integer> hashes = entries.filter(HostPathReader::counts)
+            List<Integer> hashes = entries.filter(HostPath::isContent)
                     .limit(NAMES_READ_MAX)
                     .map(entry -> entry.getFileName().toString().hashCode())
                     .sorted()

@@ -36,6 +36,7 @@ final class TaskObserver {
 
     private final Container container;
     private final TaskCheck check;
+    private final StorageWatch storage;
     private final ReachabilityFilter filter;
     private final Runnable onChange;
     private final long startNanos;
@@ -60,9 +61,11 @@ final class TaskObserver {
             EngineExecutor executor,
             Task task,
             Container container,
+            StorageWatch storage,
             @Nullable Reachability reported,
             Runnable onChange) {
         this.container = container;
+        this.storage = storage;
         this.onChange = onChange;
         this.report = reported;
         Set<Integer> tcp = TaskPorts.served(task);
@@ -123,6 +126,9 @@ final class TaskObserver {
     private void observe(Task task, Duration age) throws InterruptedException {
         TaskCheck.Result result;
         try {
+            if (storage.poll(task, container)) {
+                onChange.run();
+            }
             result = check.run(task);
         } catch (IOException | EngineException e) {
             LOG.debug("failed to check task: task.id={}: {}", task.getId(), e.getMessage());

@@ -282,6 +282,16 @@ public enum FindingCode {
     DATA_SECOND_COPY(Category.DATA),
     /** No service uses a volume or host path. */
     DATA_UNUSED(Category.DATA),
+    /** A file system that a task writes to has no space or no inodes left. */
+    MOUNT_FULL(Category.DATA),
+    /** A file system that a task writes to has turned read-only. */
+    MOUNT_READ_ONLY(Category.DATA),
+    /** The file system behind a task's mount returns errors, or does not respond. */
+    MOUNT_FAILED(Category.DATA),
+    /** A host path was unmounted or replaced while a task was using it. */
+    MOUNT_DETACHED(Category.DATA),
+    /** A task's volume or host path stays empty while its container's layer grows. */
+    MOUNT_BYPASSED(Category.DATA),
     /** A volume exists on several nodes, and no copy is chosen. */
     VOLUME_AMBIGUOUS(Category.DATA),
     /** A volume is pinned to a node that accepts no tasks. */

@@ -12,6 +12,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.BindSource;
 import io.skep.wire.BindSource.Presence;
+import io.skep.wire.DataRecord;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -25,6 +26,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,13 +46,16 @@ public final class BindLocator implements Loop {
     private static final int SOURCES_MAX = 1000;
 
     private final TaskReplacer replacer;
+    private final BiPredicate<ClusterState, Task> isMisplaced;
     private final List<VolumeSurvey.Path> surveyed = new ArrayList<>();
     private final Set<String> tasksToCheck = new LinkedHashSet<>();
     private final Set<String> pendingTasks = new TreeSet<>();
     private boolean servicesChanged;
     private @Nullable Instant retryAt;
 
-    public BindLocator(ClusterState state, TaskReplacer replacer) {
+    /** @param isMisplaced whether a task that waits on its node for the files of a host path must be placed again */
+    public BindLocator(ClusterState state, TaskReplacer replacer, BiPredicate<ClusterState, Task> isMisplaced) {
+        this.isMisplaced = isMisplaced;
         this.replacer = replacer;
         state.services().values().forEach(service -> checkTasks(state, service));
     }
@@ -77,10 +82,18 @@ public final class BindLocator implements Loop {
             servicesChanged |= !paths(service.before()).isEmpty();
             checkTasks(state, service.object());
         }
+        if (event.after() instanceof DataRecord data) {
+            data.getHasFilesMap().keySet().stream()
+                    .sorted()
+                    .flatMap(nodeId -> state.tasksOfNode(nodeId).stream())
+                    .filter(BindLocator::waitsForFiles)
+                    .map(Task::getId)
+                    .forEach(tasksToCheck::add);
+        }
         if (event.after() instanceof Task task
                 && event.before() instanceof Task before
                 && !task.getStatus().equals(before.getStatus())
-                && !BindSources.of(state, task).isEmpty()) {
+                && (waitsForFiles(task) || !BindSources.of(state, task).isEmpty())) {
             tasksToCheck.add(task.getId());
         }
     }
@@ -136,6 +149,8 @@ public final class BindLocator implements Loop {
         String missing = BindSources.missingIn(transaction.state(), task, task.getStatus());
         if (isPendingForSource(task)) {
             pendingTasks.add(task.getId());
+        } else if (waitsForFiles(task) && isMisplaced.test(transaction.state(), task)) {
+            withdraw(transaction, now, task);
         } else if (state == TaskState.RUNNING || state == TaskState.COMPLETE) {
             for (String path : BindSources.of(transaction.state(), task)) {
                 BindSources.change(
@@ -155,6 +170,14 @@ public final class BindLocator implements Loop {
                 withdraw(transaction, now, task);
             }
         }
+    }
+
+    private static boolean waitsForFiles(Task task) {
+        return task.getStatus().getState() == TaskState.PREPARING
+                && TaskStates.isDesired(task)
+                && task.getSlot() != 0
+                && !task.hasOneOff()
+                && TaskWaits.waitsFor(task, WaitingReason.HOST_PATH_DATA);
     }
 
     private static boolean isPendingForSource(@Nullable Task task) {

@@ -134,7 +134,7 @@ public final class BindPlacement {
             return tie.cause();
         }
         return missing(node).stream()
-                .filter(path -> !holders(path).isEmpty())
+                .filter(path -> !holders(path).isEmpty() && !isPinned(path))
                 .map(path -> SUBJECT + path + " does not exist there")
                 .findFirst()
                 .orElse(null);

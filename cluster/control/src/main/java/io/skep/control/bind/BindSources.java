@@ -92,13 +92,17 @@ public final class BindSources {
         return paths;
     }
 
-    /** Returns whether an event changes what is known about sources, or which of them a service locates or creates. */
+    /**
+     * Returns whether an event changes what is known about sources, or which of them a service locates, creates or may
+     * lose.
+     */
     public static boolean changedBy(Event<?> event) {
         if (event.before() instanceof Node before && event.after() instanceof Node after) {
             return !before.getBindSourcesList().equals(after.getBindSourcesList());
         }
         return event.before() instanceof Service before
-                && MountLabels.locatesBinds(before.getSpec().getAnnotations().getLabelsMap())
+                && (MountLabels.locatesBinds(before.getSpec().getAnnotations().getLabelsMap())
+                        || before.getSpec().getTask().getContainer().getMountsCount() > 0)
                 && event.after() instanceof Service after
                 && !before.getSpec().getAnnotations().equals(after.getSpec().getAnnotations());
     }
@@ -143,6 +147,34 @@ public final class BindSources {
                             .filter(source -> !source.getPath().equals(path))
                             .toList());
         }
+    }
+
+    public static boolean isMissing(@Nullable Node node, String path) {
+        return on(node, path).getPresence() == Presence.MISSING;
+    }
+
+    /** Records that a path exists on a node, if it was missing there. */
+    public static void found(Transaction transaction, String nodeId, String path) {
+        if (isMissing(transaction.state().nodes().get(nodeId), path)) {
+            change(
+                    transaction,
+                    nodeId,
+                    path,
+                    source -> source.setPresence(Presence.PRESENT).setSeen(true));
+        }
+    }
+
+    /** Records that the data at a path has gone to another node. */
+    public static void transfer(Transaction transaction, String path, String fromId, String toId) {
+        if (on(transaction.state().nodes().get(fromId), path).getCreated()) {
+            change(
+                    transaction,
+                    toId,
+                    path,
+                    source -> source.setPresence(Presence.PRESENT).setSeen(true).setCreated(true));
+        }
+        found(transaction, toId, path);
+        forget(transaction, fromId, path);
     }
 
     static void put(Transaction transaction, Node node, List<BindSource> sources) {

@@ -23,6 +23,7 @@ public final class DataCommands {
      * @throws CommandException if there is no such copy
      */
     public static void release(Transaction transaction, Instant now, String source) {
+        boolean releasedPath = HostPathCopies.release(transaction, source);
         ClusterState state = transaction.state();
         DataRecord data = require(state, source);
         List<DataUse> uses = new ArrayList<>();
@@ -42,6 +43,7 @@ public final class DataCommands {
             }
         }
         if (running != null
+                && !releasedPath
                 && uses.stream().noneMatch(use -> use.getState() == DataUse.State.RELEASED)
                 && uses.equals(data.getUsesList())) {
             throw inUse(state, source, running, "no task waits for it");
@@ -75,6 +77,10 @@ public final class DataCommands {
             }
         }
         DataRecords.forget(transaction, source, use -> isOn(use, nodeId));
+        HostPathCopies.forget(
+                transaction,
+                source,
+                copy -> nodeId.isEmpty() || copy.getNodeId().equals(nodeId));
     }
 
     private static boolean isOn(DataUse use, String nodeId) {

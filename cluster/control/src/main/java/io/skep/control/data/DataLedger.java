@@ -10,6 +10,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
+import io.skep.wire.HostPathState;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.Service;
@@ -108,6 +109,19 @@ final class DataLedger {
                         && (!Constraints.match(Constraints.of(task.getSpec().getPlacement()), node)
                                 || (DataRecords.isHostPath(mount.source())
                                         && node.getSpec().getAvailability() == Availability.DRAIN)));
+    }
+
+    /** Records what a task has found at its host paths. */
+    void reported(Task task) {
+        for (HostPathMount mount : HostPathMount.of(transaction.state(), task)) {
+            for (HostPathState found :
+                    task.getStatus().getContainer().getStorage().getPathsList()) {
+                if (found.getPath().equals(mount.path())
+                        && (transaction.state().dataRecords().get(mount.path()) != null || makeRoom())) {
+                    put(HostPathCopies.withReport(transaction.state(), task, mount, found));
+                }
+            }
+        }
     }
 
     private boolean makeRoom() {

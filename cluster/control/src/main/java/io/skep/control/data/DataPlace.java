@@ -3,6 +3,7 @@ package io.skep.control.data;
 import io.skep.common.MountLabels;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
@@ -35,8 +36,10 @@ public record DataPlace(String source, String subpath) {
             return null;
         }
         String rest = path.substring(target(mount).length());
-        if (mount.getType() == Mount.Type.BIND) {
-            return mount.getSource().startsWith("/") ? of(mount.getSource(), rest) : null;
+        if (MountData.of(mount) instanceof MountData.HostPath host) {
+            return host.source().startsWith("/")
+                    ? of(host.path(), mount.getVolumeOptions().getSubpath() + rest)
+                    : null;
         }
         return NamedMount.of(service, Math.max(slot, 1)).stream()
                 .filter(named -> named.mount().equals(mount) && !(named.isAnonymous() && named.isEphemeral()))

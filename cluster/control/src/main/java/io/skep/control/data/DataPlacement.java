@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * zero, has no availability to lose, so it waits. A constraint that excludes the node counts as a request to leave the
  * data.
  *
+ * <p>A task with files in a host path fails over only to a node that has some too; see {@link HostPathPlacement}.
+ *
  * <p>Replicas with data on each node return to those nodes only when they are deployed, and wait only if none of the
  * nodes is available.
  */
@@ -39,6 +41,7 @@ public final class DataPlacement {
     private final ClusterState state;
     private final Task task;
     private final List<Location> locations = new ArrayList<>();
+    private final List<HostPathPlacement> hostPaths = new ArrayList<>();
 
     /**
      * The copies of one source that a task may use.
@@ -53,6 +56,7 @@ public final class DataPlacement {
         if (!mayApply(state, task)) {
             return;
         }
+        hostPaths.addAll(HostPathPlacement.of(state, task));
         for (DataMount mount : DataMount.of(state, task)) {
             List<DataUse> copies = DataRecords.copiesFor(state, mount);
             boolean resumed = copies.stream().noneMatch(DataRecords::isActive);
@@ -94,7 +98,7 @@ public final class DataPlacement {
     }
 
     public boolean applies() {
-        return !locations.isEmpty();
+        return !locations.isEmpty() || !hostPaths.isEmpty();
     }
 
     /** Selects among the nodes that could run the task apart from its data. */
@@ -108,7 +112,38 @@ public final class DataPlacement {
                 return NodeSelection.none(obstacle(location));
             }
         }
+        for (HostPathPlacement path : hostPaths) {
+            List<String> withFiles = path.select(chosen);
+            // Without any candidate, the filters explain more.
+            if (withFiles.isEmpty() && !chosen.isEmpty()) {
+                return NodeSelection.none(path.obstacle());
+            }
+            chosen = withFiles;
+        }
         return NodeSelection.of(chosen);
+    }
+
+    /** Returns why the task would wait for its data if it had to run on a node, or null. */
+    public @Nullable String rejection(String nodeId) {
+        for (Location location : locations) {
+            if (location.resumed()
+                    && withCopy(List.of(nodeId), location, _ -> true).isEmpty()
+                    && waits(location, List.of(nodeId))) {
+                return DataRecords.title(location.source()) + " has its data on node "
+                        + DataRecords.nodeName(state, location.copies().getLast());
+            }
+        }
+        return hostPaths.stream()
+                .filter(path -> path.rejects(nodeId))
+                .map(path -> DataRecords.title(path.mount().path()) + " is not known to have its files there")
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns whether a task has left its files for a node that has turned out to have none. */
+    public static boolean isMisplaced(ClusterState state, Task task) {
+        return HostPathPlacement.of(state, task).stream()
+                .anyMatch(path -> !path.copy().getNodeId().equals(task.getNodeId()) && path.rejects(task.getNodeId()));
     }
 
     private static List<String> withCopy(List<String> nodeIds, Location location, Predicate<DataUse> wanted) {
@@ -157,7 +192,10 @@ public final class DataPlacement {
 
     /** Completes "node NAME, which ...", or returns null if the node of a use accepts tasks. */
     static @Nullable String unavailability(ClusterState state, DataUse use) {
-        Node node = state.nodes().get(use.getNodeId());
+        return unavailability(state.nodes().get(use.getNodeId()));
+    }
+
+    static @Nullable String unavailability(@Nullable Node node) {
         if (node == null) {
             return "was removed from the swarm";
         } else if (node.getStatus().getState() != NodeStatus.State.READY) {

@@ -1,5 +1,6 @@
 package io.skep.control.data;
 
+import io.skep.common.ShellWords;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
@@ -7,6 +8,7 @@ import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataUse;
+import io.skep.wire.HostPathCopy;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -55,7 +57,16 @@ public final class DataPlacementWarnings {
     private static @Nullable String warning(ClusterState state, Service service, DataMount mount, DataUse use) {
         String title = DataRecords.title(mount.source());
         String name = DataRecords.nodeName(state, use);
-        if (use.getMissing()) {
+        HostPathCopy copy = HostPathCopies.on(HostPathCopies.record(state, mount.source()), use.getNodeId());
+        if (use.getMissing()
+                && !mount.disposable()
+                && copy != null
+                && copy.getState().getHasFiles()
+                && !copy.getState().getTemporary()) {
+            return title + " no longer exists on node " + name
+                    + ", so the task waits unless another node has files there; to start without them, run: skep volume release "
+                    + ShellWords.quote(mount.source());
+        } else if (use.getMissing()) {
             return title + " no longer exists on node " + name + ", so " + mount.target()
                     + " starts without the data that it had there";
         }

@@ -13,9 +13,12 @@ import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.DataRecord;
+import io.skep.wire.HostPathState;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSurvey;
 import java.time.Instant;
@@ -26,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,16 +58,36 @@ public final class DataRecorder implements Loop {
         final List<VolumeRecord> removedVolumes = new ArrayList<>();
         final Set<String> removedNodeIds = new LinkedHashSet<>();
         final List<VolumeSurvey.Path> answers = new ArrayList<>();
+        final List<VolumeSurvey.Path> contents = new ArrayList<>();
+        final Map<String, Task> pathReports = new LinkedHashMap<>();
+        final List<Consumer<Transaction>> pathChanges = new ArrayList<>();
     }
 
     public DataRecorder(ClusterState state) {
         index = new DataIndex(state);
         recording = FeatureLevel.inUse(state) >= FeatureLevel.OBSERVED_APPS;
+        // An older leader has stored these reports without reading them.
+        state.services().values().forEach(service -> rereadPaths(state, service, turn));
+    }
+
+    private static void rereadPaths(ClusterState state, Service service, Turn work) {
+        if (!HostPathMount.of(service.getSpec(), service.getSpec().getTask()).isEmpty()) {
+            state.tasksOfService(service.getId()).stream()
+                    .filter(task -> TaskStates.isServing(task) && !paths(task).isEmpty())
+                    .forEach(task -> work.pathReports.put(task.getId(), task));
+        }
+    }
+
+    private static List<HostPathState> paths(@Nullable Task task) {
+        return task == null
+                ? List.of()
+                : task.getStatus().getContainer().getStorage().getPathsList();
     }
 
     @Override
     public void surveyed(VolumeSurvey survey) {
         turn.answers.addAll(survey.getRememberedList());
+        turn.contents.addAll(survey.getContentsList());
     }
 
     @Override
@@ -72,7 +97,7 @@ public final class DataRecorder implements Loop {
                 observeTask(state, (Task) event.before(), task);
             }
         } else if (event.kind() == Kind.SERVICE) {
-            observeService(event.id(), (Service) event.before(), (Service) event.after());
+            observeService(state, event.id(), (Service) event.before(), (Service) event.after());
         } else if (event.kind() == Kind.DATA) {
             index.refresh(state, event.id());
         } else if (event.after() == null && event.before() instanceof VolumeRecord volume) {
@@ -80,6 +105,10 @@ public final class DataRecorder implements Loop {
         } else if (event.before() instanceof VolumeRecord before && event.after() instanceof VolumeRecord after) {
             if (before.getRenamedTo().isEmpty() && !after.getRenamedTo().isEmpty()) {
                 turn.renamedVolumes.add(after);
+            } else if (!after.getHostPath().isEmpty()
+                    && (before.getGeneration() != after.getGeneration()
+                            || !before.getNodeId().equals(after.getNodeId()))) {
+                turn.pathChanges.add(transaction -> HostPathCopies.follow(transaction, before, after));
             } else if (!before.getReplication().getRemoving()
                     && after.getReplication().getRemoving()) {
                 // The record stays until the last node has deleted its replica.
@@ -87,7 +116,24 @@ public final class DataRecorder implements Loop {
             }
         } else if (event.after() == null && event.kind() == Kind.NODE) {
             turn.removedNodeIds.add(event.id());
+        } else if (event.before() instanceof StackUpdate before && event.after() instanceof StackUpdate after) {
+            restoredWork(after)
+                    .filter(work -> restoredWork(before)
+                            .noneMatch(known -> known.getNodeId().equals(work.getNodeId())))
+                    .forEach(this::observeRestore);
         }
+    }
+
+    private static Stream<StackUpdate.NodeWork> restoredWork(StackUpdate update) {
+        return update.getNodesList().stream().filter(work -> work.getCopy() == StackUpdate.NodeWork.Copy.RESTORED);
+    }
+
+    private void observeRestore(StackUpdate.NodeWork work) {
+        work.getVolumesList().stream()
+                .map(VolumeClaim::getHostPath)
+                .filter(path -> !path.isEmpty())
+                .forEach(path -> turn.pathChanges.add(
+                        transaction -> HostPathCopies.restored(transaction, path, work.getNodeId())));
     }
 
     private void observeTask(ClusterState state, @Nullable Task before, Task task) {
@@ -97,6 +143,9 @@ public final class DataRecorder implements Loop {
                             .anyMatch(mount -> state.volumes().get(mount.source()) == null);
         } else if (task.getDesiredState() == TaskState.REMOVE && before.getDesiredState() != TaskState.REMOVE) {
             turn.serviceIds.add(task.getServiceId());
+        }
+        if (!paths(task).equals(paths(before))) {
+            turn.pathReports.put(task.getId(), task);
         }
         boolean starts = DataRecords.hasStarted(task) && (before == null || !DataRecords.hasStarted(before));
         boolean isPinnedNow = before != null
@@ -110,9 +159,13 @@ public final class DataRecorder implements Loop {
         }
     }
 
-    private void observeService(String id, @Nullable Service before, @Nullable Service after) {
+    private void observeService(ClusterState state, String id, @Nullable Service before, @Nullable Service after) {
         if (before != null && after != null && before.getSpec().equals(after.getSpec())) {
             return;
+        }
+        if (after != null) {
+            // Its number of replicas decides whether it is tied to a copy.
+            rereadPaths(state, after, turn);
         }
         if (hasData(before) || hasData(after)) {
             turn.needsRecords = true;
@@ -124,7 +177,11 @@ public final class DataRecorder implements Loop {
     }
 
     private static boolean hasData(@Nullable Service service) {
-        return service != null && !DataMount.of(service, 1).isEmpty();
+        return service != null
+                && (!DataMount.of(service, 1).isEmpty()
+                        || !HostPathMount.of(
+                                        service.getSpec(), service.getSpec().getTask())
+                                .isEmpty());
     }
 
     @Override
@@ -144,6 +201,9 @@ public final class DataRecorder implements Loop {
         work.renamedVolumes.forEach(ledger::renamed);
         work.removedVolumes.forEach(volume -> forget(transaction, volume));
         work.tasks.values().forEach(task -> check(transaction.state(), ledger, task, work));
+        work.pathReports.values().forEach(ledger::reported);
+        work.pathChanges.forEach(change -> change.accept(transaction));
+        work.contents.forEach(answer -> HostPathSurvey.apply(transaction, now, answer));
         work.serviceIds.forEach(ledger::reconcile);
         DataChecks.changes(transaction.state(), work.answers).forEach(ledger::put);
         if (!work.removedNodeIds.isEmpty()) {
@@ -158,6 +218,7 @@ public final class DataRecorder implements Loop {
         services.forEach((id, service) -> {
             for (Task task : DataRecords.latestTasks(state, id)) {
                 DataMount.of(task, service.getSpec()).forEach(mount -> ledger.started(task, mount));
+                ledger.reported(task);
                 work.serviceIds.add(id);
             }
         });
@@ -205,6 +266,10 @@ public final class DataRecorder implements Loop {
                     transaction,
                     data.getSource(),
                     use -> nodeIds.contains(use.getNodeId()) && (use.getPerNode() || !DataRecords.isLatestCopy(use)));
+            HostPathCopies.forget(
+                    transaction,
+                    data.getSource(),
+                    copy -> nodeIds.contains(copy.getNodeId()) && copy.getServicesCount() == 0);
         }
     }
 

@@ -5,10 +5,10 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataRecord;
@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports a service that has failed over without its data, and gives notice of data that no service uses and of second
- * copies. At most {@value #FINDINGS_MAX} of each severity.
+ * Reports the {@link MountFindings} and a service that has failed over without its data, and gives notice of data that
+ * no service uses and of second copies. At most {@value #FINDINGS_MAX} of each severity.
  */
 public final class DataFindings {
     private static final int FINDINGS_MAX = 100;
@@ -45,6 +45,15 @@ public final class DataFindings {
 
     /** Returns the findings and notices about the data in {@code visible}, the caller's view of the state. */
     public static List<Finding> of(ClusterState state, ClusterState visible) {
+        return Stream.concat(
+                        visible.services().values().stream()
+                                .flatMap(service -> MountFindings.of(state, service).stream())
+                                .limit(FINDINGS_MAX),
+                        ofRecords(state, visible).stream())
+                .toList();
+    }
+
+    private static List<Finding> ofRecords(ClusterState state, ClusterState visible) {
         Set<String> sources = new TreeSet<>();
         visible.dataRecords().values().forEach(data -> sources.add(data.getSource()));
         visible.volumes().values().forEach(volume -> sources.add(volume.getName()));
@@ -76,8 +85,8 @@ public final class DataFindings {
         for (Service service : state.services().values()) {
             DataMount.of(service, 1).forEach(mount -> sources.add(mount.source()));
             for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
-                if (mount.getType() == Mount.Type.BIND) {
-                    sources.add(MountLabels.normalized(mount.getSource()));
+                if (MountData.of(mount) instanceof MountData.HostPath host) {
+                    sources.add(host.path());
                 }
             }
         }

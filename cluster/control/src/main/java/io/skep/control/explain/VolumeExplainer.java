@@ -137,6 +137,7 @@ final class VolumeExplainer {
                                 Finding.of(FindingCode.VOLUME_AMBIGUOUS, VolumeWarnings.ambiguity(visible, volume)));
                     }
                 });
+        MountFindings.of(state, service).forEach(finding -> findings.add("mount", finding));
         Set<String> sources = new TreeSet<>();
         state.tasksOfService(service.getId())
                 .forEach(task -> DataMount.of(state, task).forEach(mount -> sources.add(mount.source())));

@@ -102,10 +102,10 @@ public final class DataRecords {
         return state.volumes().get(isHostPath(source) ? BackupMounts.bindName(use.getService(), source) : source);
     }
 
-    /** Writes a record if it has changed, or removes it if it has no uses left. */
+    /** Writes a record if it has changed, or removes it if it has neither uses nor copies left. */
     public static void put(Transaction transaction, DataRecord data) {
         DataRecord before = transaction.state().dataRecords().get(data.getSource());
-        if (data.getUsesCount() == 0) {
+        if (data.getUsesCount() == 0 && data.getCopiesCount() == 0) {
             if (before != null) {
                 transaction.remove(Kind.DATA, data.getSource());
             }

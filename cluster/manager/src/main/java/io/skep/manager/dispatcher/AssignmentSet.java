@@ -1,6 +1,7 @@
 package io.skep.manager.dispatcher;
 
 import io.skep.control.bind.BindSources;
+import io.skep.control.data.ExpectedPaths;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.volume.AnonymousVolumes;
@@ -63,7 +64,7 @@ public final class AssignmentSet {
             if (task == null || !task.getNodeId().equals(nodeId)) {
                 remove(taskId, changes);
             } else if (task.getStatus().getState().getNumber() >= TaskState.ASSIGNED_VALUE) {
-                update(state, isolation.applyTo(task), changes);
+                update(state, ExpectedPaths.applyTo(state, isolation.applyTo(task)), changes);
             }
         }
         return List.copyOf(changes.values());

@@ -3,6 +3,7 @@ package io.skep.manager.dispatcher;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.skep.control.data.ExpectedPaths;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.IdSource;
 import io.skep.control.volume.UpdateOperations;
@@ -458,6 +459,7 @@ public final class Dispatcher implements AutoCloseable {
             }
         }
         StackIsolation.affectedBy(commit).forEach(task -> gather(task, task.getId(), touched));
+        ExpectedPaths.affectedBy(commit).forEach(task -> gather(task, task.getId(), touched));
         touched.forEach(NodeSession::markTasksChanged);
         if (windowsChanged || ProxyConfigs.isAffectedBy(commit)) {
             byNode.values().forEach(entry -> entry.session.markChanged());

@@ -2,6 +2,7 @@ package io.skep.manager.dispatcher;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.skep.control.data.ExpectedPaths;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;
@@ -239,7 +240,7 @@ public final class NodeSession {
                 .setAccess(cluster.getAccess())
                 .setRegistry(cluster.getRegistry())
                 .addAllWindowsNodes(windowsNodes.addresses(ports.store()))
-                .addAllVolumeOperations(VolumeOperations.ofNode(state, nodeId));
+                .addAllVolumeOperations(ExpectedPaths.applyTo(state, VolumeOperations.ofNode(state, nodeId)));
         if (answersNames) {
             told.setNames(LanDnsNames.of(state));
         }

@@ -2,10 +2,19 @@ package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a path that a bind mount may use as its source.
@@ -13,6 +22,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * @param shared whether it lies in a network or cluster file system, mounted or only declared
  */
 public record HostPath(boolean exists, boolean shared) {
+    private static final int DIRECTORIES_MAX = 256;
+
     /** Inspects a path. Blocks while its file server does not respond. */
     public static HostPath of(String path) throws IOException {
         try {
@@ -30,6 +41,44 @@ public record HostPath(boolean exists, boolean shared) {
             shared.set(SharedMountGuard.OF_HOST.isShared(Path.of(path)));
         });
         return new HostPath(exists.get(), shared.get());
+    }
+
+    /**
+     * Returns a file at or below a path, or null. Empty directories do not count, because engines and scripts create
+     * them in the mount point of a missing disk. A tree that is too large to search, or closed to root, counts as a
+     * file.
+     */
+    public static @Nullable Path firstFile(Path path) throws IOException {
+        Deque<Path> directories = new ArrayDeque<>(List.of(path));
+        int seen = 0;
+        while (!directories.isEmpty()) {
+            Path directory = directories.removeFirst();
+            // Opening a FIFO would block.
+            if (Files.exists(directory) && !Files.isDirectory(directory)) {
+                return directory;
+            }
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, HostPath::isContent)) {
+                for (Path entry : entries) {
+                    if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) || ++seen > DIRECTORIES_MAX) {
+                        return entry;
+                    }
+                    directories.add(entry);
+                }
+            } catch (AccessDeniedException _) {
+                return directory;
+            } catch (NoSuchFileException _) {
+                // Deleted meanwhile.
+            } catch (DirectoryIteratorException e) {
+                throw Objects.requireNonNull(e.getCause());
+            }
+        }
+        return null;
+    }
+
+    /** Returns false for the entry that an empty file system has, and for Skep's temporary ones. */
+    public static boolean isContent(Path entry) {
+        String name = entry.getFileName().toString();
+        return !name.equals("lost+found") && !name.startsWith(".skep-");
     }
 
     /** Resolves the symbolic links in a path, including dangling ones. */

@@ -3,6 +3,7 @@ package io.skep.api.volume;
 import io.skep.common.LeaderJob;
 import io.skep.common.LeaderRunner;
 import io.skep.control.data.DataChecks;
+import io.skep.control.data.HostPathSurvey;
 import io.skep.control.volume.DataRecords;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -23,7 +24,8 @@ import java.util.UUID;
 
 /**
  * Asks the nodes about the unpinned data that a service has left, so that {@code skep status} stops reporting what was
- * pruned or lies on a file server. It writes only when an answer changes a record.
+ * pruned or lies on a file server. It writes only when an answer changes a record. It also runs
+ * {@link HostPathSurveyor}.
  */
 public final class DataCheckRunner implements LeaderRunner<ClusterAccess> {
     private static final Duration INTERVAL = Duration.ofSeconds(30);
@@ -41,9 +43,14 @@ public final class DataCheckRunner implements LeaderRunner<ClusterAccess> {
 
     @Override
     public List<LeaderJob> jobs(ClusterAccess cluster) {
-        return questions(cluster.localState()).isEmpty()
-                ? List.of()
-                : List.of(LeaderJob.loop("data checks", INTERVAL, _ -> run(cluster)));
+        List<LeaderJob> jobs = new ArrayList<>();
+        if (!questions(cluster.localState()).isEmpty()) {
+            jobs.add(LeaderJob.loop("data checks", INTERVAL, _ -> run(cluster)));
+        }
+        if (!HostPathSurvey.questions(cluster.localState(), true).isEmpty()) {
+            jobs.add(LeaderJob.loop("host path checks", HostPathSurveyor.INTERVAL, _ -> HostPathSurveyor.run(cluster)));
+        }
+        return jobs;
     }
 
     /** Returns the sources to ask for, by node ID. */

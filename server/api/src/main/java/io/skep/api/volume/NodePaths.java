@@ -1,6 +1,5 @@
 package io.skep.api.volume;
 
-import com.google.protobuf.ByteString;
 import io.skep.api.backend.NodeRequests;
 import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.Call;
@@ -9,14 +8,18 @@ import io.skep.api.http.Router;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.volume.HostPath;
+import io.skep.engine.volume.StorageProbe;
 import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.VolumeSurvey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,8 @@ import java.util.concurrent.Callable;
 /** Asks nodes whether they have the sources of bind mounts, and answers that request on a node. */
 final class NodePaths {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration CONTENTS_WAIT = Duration.ofSeconds(1);
+    private static final StorageProbe.ByPath<VolumeSurvey.Path> CONTENTS = new StorageProbe.ByPath<>();
 
     private NodePaths() {}
 
@@ -40,18 +45,43 @@ final class NodePaths {
         paths.stream()
                 .filter(path -> path.startsWith("/"))
                 .forEach(path -> asked.addPathsBuilder().setPath(path));
-        ByteString body = asked.build().toByteString();
-        List<Callable<List<VolumeSurvey.Path>>> calls = nodes.stream()
+        VolumeSurvey question = asked.build();
+        return answers(nodes.stream()
                 .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS
                         && node.getStatus().getState() != NodeStatus.State.DOWN)
-                .<Callable<List<VolumeSurvey.Path>>>map(node -> () -> VolumeSurvey.parseFrom(
-                                NodeRequests.send(cluster, node, LocalVolumeCalls.BIND_SOURCES.at(), body))
-                        .getPathsList()
-                        .stream()
-                        .filter(found -> paths.contains(found.getPath()))
-                        .map(found -> found.toBuilder().setNodeId(node.getId()).build())
-                        .toList())
+                .map(node -> call(cluster, node, question))
+                .toList());
+    }
+
+    /** Asks each node whether it has files at its paths, which are given by node ID. */
+    static List<VolumeSurvey.Path> surveyContents(
+            ClusterAccess cluster, ClusterState state, Map<String, Set<String>> paths) throws InterruptedException {
+        List<Callable<List<VolumeSurvey.Path>>> calls = new ArrayList<>();
+        for (Node node : state.nodes().values()) {
+            VolumeSurvey.Builder asked = VolumeSurvey.newBuilder();
+            paths.getOrDefault(node.getId(), Set.of())
+                    .forEach(path -> asked.addPathsBuilder().setPath(path).setHasFiles(false));
+            if (asked.getPathsCount() > 0) {
+                calls.add(call(cluster, node, asked.build()));
+            }
+        }
+        return calls.isEmpty() ? List.of() : answers(calls);
+    }
+
+    private static Callable<List<VolumeSurvey.Path>> call(ClusterAccess cluster, Node node, VolumeSurvey question) {
+        List<String> paths =
+                question.getPathsList().stream().map(VolumeSurvey.Path::getPath).toList();
+        return () -> VolumeSurvey.parseFrom(
+                        NodeRequests.send(cluster, node, LocalVolumeCalls.BIND_SOURCES.at(), question.toByteString()))
+                .getPathsList()
+                .stream()
+                .filter(found -> paths.contains(found.getPath()))
+                .map(found -> found.toBuilder().setNodeId(node.getId()).build())
                 .toList();
+    }
+
+    private static List<VolumeSurvey.Path> answers(List<Callable<List<VolumeSurvey.Path>>> calls)
+            throws InterruptedException {
         return ParallelCalls.run(calls, TIMEOUT).stream()
                 .flatMap(found -> found.orElse(List.of()).stream())
                 .toList();
@@ -61,12 +91,40 @@ final class NodePaths {
         router.add(LocalVolumeCalls.BIND_SOURCES, Router.InputMode.WHOLE, call -> inspect(call.raw()));
     }
 
-    private static Reply inspect(Call call) {
+    /** A path that cannot be read has no files. A slow one gets no answer, so that it does not delay the others. */
+    private static void inspectContents(VolumeSurvey.Path.Builder answer) throws InterruptedException {
+        String path = answer.getPath();
+        StorageProbe<VolumeSurvey.Path> probe = CONTENTS.start(path, () -> {
+            HostPath found = HostPath.of(path);
+            return VolumeSurvey.Path.newBuilder()
+                    .setExists(found.exists())
+                    .setShared(found.shared())
+                    .setHasFiles(found.exists() && HostPath.firstFile(Path.of(path)) != null)
+                    .build();
+        });
+        if (!probe.isOverdue()) {
+            probe.await(CONTENTS_WAIT);
+        }
+        answer.clearHasFiles();
+        try {
+            if (probe.isDone() || probe.isOverdue()) {
+                answer.mergeFrom(probe.get());
+            }
+        } catch (IOException _) {
+            answer.setHasFiles(false);
+        }
+    }
+
+    private static Reply inspect(Call call) throws InterruptedException {
         try {
             VolumeSurvey.Builder survey = VolumeSurvey.parseFrom(call.body()).toBuilder();
             for (VolumeSurvey.Path.Builder path : survey.getPathsBuilderList()) {
-                HostPath found = HostPath.of(path.getPath());
-                path.setExists(found.exists()).setShared(found.shared());
+                if (path.hasHasFiles()) {
+                    inspectContents(path);
+                } else {
+                    HostPath found = HostPath.of(path.getPath());
+                    path.setExists(found.exists()).setShared(found.shared());
+                }
             }
             return new Reply.Buffered(
                     200, "application/x-protobuf", survey.build().toByteString(), Map.of());

@@ -1,8 +1,10 @@
-package io.skep.task;
+package io.skep.engine.volume;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -15,9 +17,9 @@ import java.util.concurrent.TimeoutException;
  * A call to a file system that may never return, as on a dead mount. It runs on a platform thread, because virtual
  * threads share few carriers.
  */
-final class StorageProbe<T> {
+public final class StorageProbe<T> {
     /** Longer than a sleeping disk needs to spin up. */
-    static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration TURN = Duration.ofMillis(100);
     private static final ExecutorService THREADS = Executors.newCachedThreadPool(
@@ -33,8 +35,23 @@ final class StorageProbe<T> {
         result = THREADS.submit(call);
     }
 
+    /** Calls of one kind. Retries join one that has not returned, so a dead mount blocks one thread. Thread-safe. */
+    public static final class ByPath<T> {
+        private final Map<String, StorageProbe<T>> blocked = new ConcurrentHashMap<>();
+
+        public StorageProbe<T> start(String path, Callable<T> call) throws InterruptedException {
+            blocked.values().removeIf(StorageProbe::isDone);
+            StorageProbe<T> probe = blocked.get(path);
+            if (probe == null) {
+                probe = StorageProbe.start(call);
+                blocked.put(path, probe);
+            }
+            return probe;
+        }
+    }
+
     /** Starts a call, and waits as long as a file system that works usually needs. */
-    static <T> StorageProbe<T> start(Callable<T> call) throws InterruptedException {
+    public static <T> StorageProbe<T> start(Callable<T> call) throws InterruptedException {
         TURNS.acquire();
         try {
             StorageProbe<T> probe = new StorageProbe<>(call);
@@ -45,7 +62,7 @@ final class StorageProbe<T> {
         }
     }
 
-    void await(Duration limit) throws InterruptedException {
+    public void await(Duration limit) throws InterruptedException {
         try {
             result.get(limit.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException _) {
@@ -53,11 +70,11 @@ final class StorageProbe<T> {
         }
     }
 
-    boolean isDone() {
+    public boolean isDone() {
         return result.isDone();
     }
 
-    boolean isOverdue() {
+    public boolean isOverdue() {
         return remainingNanos() <= 0;
     }
 
@@ -66,7 +83,7 @@ final class StorageProbe<T> {
     }
 
     /** Waits for the result until the call is overdue. */
-    T get() throws IOException, InterruptedException {
+    public T get() throws IOException, InterruptedException {
         try {
             return result.get(remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {

@@ -1,0 +1,75 @@
+package io.skep.control.data;
+
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.MountData;
+import io.skep.store.ClusterState;
+import io.skep.wire.Mount;
+import io.skep.wire.Mount.BindOptions.Propagation;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskSpec;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A host path whose files a task of a stack must not trade for an empty directory. It may be read-only.
+ *
+ * @param service the name of the service
+ * @param single whether the service has one task at a time; otherwise each node has its own data
+ */
+record HostPathMount(String service, String path, Mount mount, boolean single) {
+    private static final String STACK_LABEL = "com.docker.stack.namespace";
+
+    static List<HostPathMount> of(ClusterState state, Task task) {
+        if (task.getSpec().getContainer().getMountsCount() == 0) {
+            return List.of();
+        }
+        Service service = state.services().get(TaskStates.specServiceId(task));
+        // A task outlives its removed service while it stops.
+        return of(
+                service == null
+                        ? ServiceSpec.newBuilder()
+                                .setAnnotations(task.getServiceAnnotations())
+                                .build()
+                        : service.getSpec(),
+                task.getSpec());
+    }
+
+    /** The labels are the service's, because a change of them replaces no task. */
+    static List<HostPathMount> of(ServiceSpec service, TaskSpec task) {
+        if (!service.getAnnotations().containsLabels(STACK_LABEL)) {
+            return List.of();
+        }
+        boolean single = service.hasReplicatedJob()
+                ? service.getReplicatedJob().getMaxConcurrent() <= 1
+                : service.hasReplicated() && service.getReplicated().getReplicas() <= 1;
+        List<HostPathMount> found = new ArrayList<>();
+        for (Mount mount : task.getContainer().getMountsList()) {
+            if (MountData.of(mount) instanceof MountData.HostPath host
+                    && host.belongsToApplication()
+                    && !host.isDisposable(service.getAnnotations())
+                    && !providesMounts(mount)) {
+                found.add(new HostPathMount(service.getAnnotations().getName(), host.path(), mount, single));
+            }
+        }
+        return found;
+    }
+
+    /** Such a task, as rclone's, would wait for the file system that it mounts itself. */
+    private static boolean providesMounts(Mount mount) {
+        Propagation propagation = mount.getBindOptions().getPropagation();
+        return propagation == Propagation.SHARED || propagation == Propagation.RSHARED;
+    }
+
+    /** Returns whether the task sees the file systems that are mounted below the path later. */
+    boolean followsMounts() {
+        Propagation propagation = mount.getBindOptions().getPropagation();
+        return propagation == Propagation.SLAVE || propagation == Propagation.RSLAVE;
+    }
+
+    /** Returns whether a path is a directory or lies below it. The empty string contains nothing. */
+    static boolean isWithin(String path, String directory) {
+        return !directory.isEmpty() && (path + "/").startsWith(directory + "/");
+    }
+}

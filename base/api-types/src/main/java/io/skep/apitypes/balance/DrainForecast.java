@@ -8,9 +8,10 @@ import java.util.List;
  *
  * @param node the node's name
  * @param tasks its tasks
- * @param volumes their volumes and host paths
+ * @param volumes its volumes and host paths, also those of services that are not running
+ * @param warnings the risks of the moves, such as another CPU architecture
  */
-public record DrainForecast(String node, List<Task> tasks, List<Volume> volumes) {
+public record DrainForecast(String node, List<Task> tasks, List<Volume> volumes, List<String> warnings) {
     /**
      * The outcome for a task.
      *

@@ -39,6 +39,8 @@ public record RebalanceForecast(
         OPTED_OUT,
         /** It is being updated. */
         UPDATING,
+        /** Another operation is at work on its stack or its data. */
+        BUSY,
         /** Its update is paused. */
         UPDATE_PAUSED,
         /** Its restart condition is {@code none}. */

@@ -75,6 +75,7 @@ final class NodePreviewDrainCommand implements Callable<Integer> {
             terminal.out().println();
             TextTable.lines(data).forEach(terminal.out()::println);
         }
+        DrainReport.printWarnings(terminal, preview);
         return CommandLine.ExitCode.OK;
     }
 

@@ -1,5 +1,7 @@
 package io.skep.cli.node;
 
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.balance.DrainForecast;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.FormatOption;
@@ -7,7 +9,6 @@ import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.cli.service.TaskProgress;
 import io.skep.cli.service.TaskWaitOptions;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
@@ -148,7 +149,7 @@ final class NodeSubcommands {
             name = "drain",
             description = {
                 "Move the tasks and pinned volumes of nodes to other nodes.",
-                "Waits until no task runs there. For a short reboot, use pause."
+                "That includes the volumes of stopped services. Waits until all have left. For a short reboot, use pause."
             },
             footer = "skep node drain oak",
             mixinStandardHelpOptions = true)
@@ -166,9 +167,12 @@ final class NodeSubcommands {
         @Override
         protected void run(ApiClient api) throws IOException, InterruptedException {
             for (String name : names) {
+                DrainForecast forecast = api.call(BalanceRoutes.PREVIEW_DRAIN.at(
+                        api.get(ApiObjects.path("node", name)).text("ID")));
                 set(api, name, "Availability", "drain");
+                DrainReport.print(terminal, forecast);
             }
-            wait.await(terminal, names, "draining", name -> TaskProgress.ofDrain(api, name));
+            wait.await(terminal, names, "draining", name -> DrainReport.progress(api, name));
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.Set;
  * What a drain of a node would do to its tasks and their data. The targets are a forecast: the scheduler decides when
  * the drain happens.
  */
-public record DrainPreview(List<TaskOutcome> tasks, List<DataOutcome> data) {
+public record DrainPreview(List<TaskOutcome> tasks, List<DataOutcome> data, List<String> warnings) {
     /** What happens to a task. */
     public enum Action {
         /** Its replacement runs before it stops. */

@@ -6,47 +6,47 @@ import io.skep.control.balance.DrainPreview.DataOutcome;
 import io.skep.control.balance.DrainPreview.TaskOutcome;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.NetworkGroups;
-import io.skep.control.model.NetworkModes;
-import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.orchestrator.StartFirstDrainer;
 import io.skep.control.scheduler.NodeFit;
-import io.skep.control.scheduler.PlacementModel;
-import io.skep.control.scheduler.Scheduler;
+import io.skep.control.scheduler.TrialPlacement;
+import io.skep.control.volume.DataArchitecture;
+import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.MountData.Location;
 import io.skep.control.volume.MountData.Storage;
+import io.skep.control.volume.MoveTargets;
 import io.skep.control.volume.VolumeDrainer;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Computes a {@link DrainPreview} by draining the node in a transaction that is never committed. */
 public final class DrainPreviewer {
     private final ClusterState state;
     private final String nodeId;
-    private final PlacementModel model;
+    private final TrialPlacement placement;
     private final NetworkGroups groups;
-    private final Map<String, TaskOutcome> outcomeByTask = new HashMap<>();
-    private final Map<String, PlacementModel.Spread> spreads = new HashMap<>();
 
     /** The IDs of the trial transaction are never stored, and planning volume moves draws no random numbers. */
     private static final class TrialIds implements IdSource {
@@ -68,10 +68,10 @@ public final class DrainPreviewer {
         }
     }
 
-    private DrainPreviewer(ClusterState state, String nodeId) {
-        this.state = state;
+    private DrainPreviewer(Transaction trial, String nodeId, Instant now) {
+        this.state = trial.state();
         this.nodeId = nodeId;
-        this.model = new PlacementModel(state);
+        this.placement = new TrialPlacement(trial, now);
         this.groups = new NetworkGroups(state);
     }
 
@@ -82,117 +82,115 @@ public final class DrainPreviewer {
                 node.toBuilder()
                         .setSpec(node.getSpec().toBuilder().setAvailability(NodeSpec.Availability.DRAIN))
                         .build());
-        new VolumeDrainer(trial.state(), new TrialIds(), NodeFit::rejection).act(trial, now);
-        return new DrainPreviewer(trial.state(), node.getId()).preview();
+        new VolumeDrainer(trial.state(), new TrialIds(), NodeFit.RULES).act(trial, now);
+        return new DrainPreviewer(trial, node.getId(), now).preview();
     }
 
     private DrainPreview preview() {
-        List<TaskOutcome> outcomes = new ArrayList<>();
-        Map<Storage, Set<String>> users =
-                new TreeMap<>(Comparator.comparing(Storage::kind).thenComparing(Storage::name));
-        VolumeRecords.pinnedTo(state, nodeId)
-                .forEach(name -> users.put(new Storage(name, Location.PINNED), new TreeSet<>()));
-        List<Task> tasks = state.tasksOfNode(nodeId).stream()
-                .filter(task -> TaskStates.isDesired(task) && Scheduler.usesNodeResources(task))
-                .sorted(Comparator.comparing(
-                                (Task task) -> task.getServiceAnnotations().getName())
-                        .thenComparingLong(Task::getSlot)
-                        .thenComparing(Task::getId))
+        List<Task> tasks = TrialPlacement.tasksOn(state, nodeId);
+        List<VolumeRecord> moving = VolumeRecords.pinnedTo(state, nodeId).stream()
+                .flatMap(name -> Stream.ofNullable(state.volumes().get(name)))
+                .filter(VolumeRecords::isMoving)
                 .toList();
-        for (Task task : tasks) {
-            Service service = state.services().get(task.getServiceId());
-            if (service == null) {
-                continue;
-            }
-            outcomes.add(cachedOutcome(service, task));
-            for (MountData mount : MountData.of(task)) {
-                Storage data = mount.storage(state, task);
-                if (data != null && data.kind() != Location.REMOTE) {
-                    users.computeIfAbsent(data, _ -> new TreeSet<>()).add(DisplayFormat.serviceName(service));
-                }
-            }
-        }
+        // The other tasks leave while the volumes are being copied.
+        placement.replace(tasks.stream().filter(task -> !movesWithVolumes(task)).toList());
+        moving.forEach(volume -> placement.handOver(volume, targetId(volume)));
+        placement.replace(tasks.stream().filter(this::movesWithVolumes).toList());
+        List<TaskOutcome> outcomes = tasks.stream().map(this::outcome).toList();
         return new DrainPreview(
                 outcomes,
-                users.entrySet().stream()
+                users(tasks).entrySet().stream()
                         .map(each -> outcome(each.getKey(), each.getValue()))
+                        .toList(),
+                Stream.concat(
+                                moving.stream()
+                                        .map(VolumeRecord::getMove)
+                                        .distinct()
+                                        .flatMap(this::warnings),
+                                outcomes.stream().flatMap(this::warnings))
+                        .distinct()
                         .toList());
     }
 
-    /** A provider's outcome is needed for its companions too, and must move it in the model only once. */
-    private TaskOutcome cachedOutcome(Service service, Task task) {
-        TaskOutcome known = outcomeByTask.get(task.getId());
-        if (known == null) {
-            known = outcome(service, task);
-            outcomeByTask.put(task.getId(), known);
-        }
-        return known;
+    /** A provider without a volume is replaced at once if its companion's volume cannot move. */
+    private boolean movesWithVolumes(Task task) {
+        return Stream.concat(Stream.of(task), groups.members(task).stream())
+                .flatMap(member -> VolumePlacement.of(state, member).volumes().stream())
+                .anyMatch(VolumeRecords::isMoving);
     }
 
-    private TaskOutcome outcome(Service service, Task task) {
-        if (TaskStates.isGlobal(service)) {
-            return new TaskOutcome(task, Action.STOP, "", "a global service has no replacement on another node");
-        }
-        Task next = task.toBuilder().setSpec(service.getSpec().getTask()).build();
-        PlacementModel.Spread spread = spreads.computeIfAbsent(service.getId(), _ -> model.new Spread(next));
-        List<VolumeRecord> volumes =
-                new ArrayList<>(VolumePlacement.of(state, task).volumes());
-        // A provider without a volume is replaced at once if its companion's volume cannot move.
-        groups.members(task).stream()
-                .flatMap(member -> VolumePlacement.of(state, member).volumes().stream())
-                .filter(VolumeRecords::isMoving)
-                .forEach(volumes::add);
-        for (VolumeRecord volume : volumes) {
-            if (volume.getKind() == VolumeRecord.Kind.PINNED) {
-                String targetId = targetId(volume);
-                if (targetId.isEmpty()) {
-                    return new TaskOutcome(
-                            task,
-                            Action.PENDING,
-                            "",
-                            "its volume " + volume.getName() + " cannot move: " + obstacle(volume));
+    /** Returns the node's data with the names of its services, also of those that have no task there. */
+    private Map<Storage, Set<String>> users(List<Task> tasks) {
+        Map<Storage, Set<String>> users =
+                new TreeMap<>(Comparator.comparing(Storage::kind).thenComparing(Storage::name));
+        Map<String, Set<String>> mounting = VolumeRecords.serviceNames(state);
+        VolumeRecords.pinnedTo(state, nodeId)
+                .forEach(name -> users.put(
+                        new Storage(name, Location.PINNED), new TreeSet<>(mounting.getOrDefault(name, Set.of()))));
+        for (Task task : Stream.concat(tasks.stream(), new IdleUsers(state).tasks().stream())
+                .toList()) {
+            for (MountData mount : MountData.of(task)) {
+                Storage data = mount.storage(state, task);
+                if (data != null
+                        && data.kind() != Location.REMOTE
+                        && (task.getNodeId().equals(nodeId) || isOnNode(data))) {
+                    users.computeIfAbsent(data, _ -> new TreeSet<>())
+                            .add(task.getServiceAnnotations().getName());
                 }
-                move(spread, task, targetId);
-                return new TaskOutcome(task, Action.WITH_VOLUMES, targetId, "");
             }
         }
-        Task root = groups.root(task);
-        Service provider = state.services().get(root.getServiceId());
-        if (provider != null
-                && !root.getId().equals(task.getId())
-                && root.getNodeId().equals(nodeId)
-                && groups.provider(root) == null) {
-            String targetId = cachedOutcome(provider, root).targetId();
-            if (targetId.isEmpty()) {
+        return users;
+    }
+
+    private boolean isOnNode(Storage data) {
+        VolumeRecord volume = state.volumes().get(data.name());
+        return volume != null
+                ? data.kind() == Location.PINNED && volume.getNodeId().equals(nodeId)
+                : DataRecords.latestCopies(state, data.name()).stream()
+                        .anyMatch(use -> use.getNodeId().equals(nodeId));
+    }
+
+    private Stream<String> warnings(VolumeMove move) {
+        String names =
+                move.getVolumesList().stream().map(VolumeMove.Volume::getName).collect(Collectors.joining(", "));
+        return MoveTargets.warnings(state, move, NodeFit.RULES).stream()
+                .map(warning -> (move.getVolumesCount() == 1 ? "volume " : "volumes ") + names + ": " + warning);
+    }
+
+    /** Data on shared storage changes its architecture without a move. */
+    private Stream<String> warnings(TaskOutcome outcome) {
+        Task task = outcome.task();
+        return outcome.action() != Action.WITH_VOLUMES && MountData.takesDataAlong(state, task)
+                ? Stream.ofNullable(DataArchitecture.warning(state, nodeId, outcome.targetId()))
+                        .map(warning ->
+                                "service " + task.getServiceAnnotations().getName() + ": " + warning)
+                : Stream.empty();
+    }
+
+    private TaskOutcome outcome(Task task) {
+        TrialPlacement.Result result = placement.result(task);
+        if (!placement.isReplaced(task)) {
+            return new TaskOutcome(task, Action.STOP, "", result.reason());
+        }
+        Service service = Objects.requireNonNull(state.services().get(task.getServiceId()));
+        boolean startsFirst = isUp() && StartFirstDrainer.applies(state, service, task);
+        if (!result.nodeId().isEmpty()) {
+            Action alone = startsFirst ? Action.START_FIRST : Action.STOP_FIRST;
+            return new TaskOutcome(task, movesWithVolumes(task) ? Action.WITH_VOLUMES : alone, result.nodeId(), "");
+        }
+        for (VolumeRecord volume : VolumePlacement.of(state, task).volumes()) {
+            if (volume.getKind() == VolumeRecord.Kind.PINNED && !VolumeRecords.isMoving(volume)) {
                 return new TaskOutcome(
                         task,
                         Action.PENDING,
                         "",
-                        "it waits for service " + DisplayFormat.serviceName(provider)
-                                + ", whose network namespace it joins");
+                        "its volume " + volume.getName() + " cannot move: " + obstacle(volume));
             }
-            move(spread, task, targetId);
-            return new TaskOutcome(task, Action.STOP_FIRST, targetId, "");
         }
-        if (!TaskStates.isReplacedWhenEvicted(task) && !NetworkModes.isCompanion(task.getSpec())) {
-            return new TaskOutcome(task, Action.STOP, "", "its restart condition is none");
-        }
-        boolean startsFirst = isUp() && StartFirstDrainer.applies(state, service, task);
-        if (spread.targets().isEmpty()) {
-            String stop = startsFirst
-                    ? "; it is stopped after " + HumanDuration.format(MoveLabels.drainTimeout(service.getSpec()))
-                    : "";
-            return new TaskOutcome(task, Action.PENDING, "", "no suitable node (" + spread.rejections() + ")" + stop);
-        }
-        List<Task> group = NetworkModes.sharesNamespace(state, task) ? groups.members(task) : List.of();
-        String targetId = group.isEmpty() ? spread.targets().getFirst() : spread.bestTargetFor(group);
-        move(spread, task, targetId);
-        return new TaskOutcome(task, startsFirst ? Action.START_FIRST : Action.STOP_FIRST, targetId, "");
-    }
-
-    private static void move(PlacementModel.Spread spread, Task task, String targetId) {
-        spread.remove(task);
-        var _ = spread.add(task, targetId);
+        String stop = startsFirst
+                ? "; it is stopped after " + HumanDuration.format(MoveLabels.drainTimeout(service.getSpec()))
+                : "";
+        return new TaskOutcome(task, Action.PENDING, "", result.reason() + stop);
     }
 
     private boolean isUp() {
@@ -204,7 +202,10 @@ public final class DrainPreviewer {
         VolumeRecord volume = state.volumes().get(data.name());
         if (data.kind() == Location.PINNED && volume != null) {
             String targetId = targetId(volume);
-            String reason = !targetId.isEmpty() ? "" : services.isEmpty() ? "no task uses it" : obstacle(volume);
+            String idle = VolumeRecords.activeTasks(state, volume.getName()).isEmpty()
+                    ? "no task runs; the next one starts there"
+                    : "";
+            String reason = !targetId.isEmpty() ? idle : services.isEmpty() ? "no service uses it" : obstacle(volume);
             return new DataOutcome(data, !targetId.isEmpty(), targetId, reason, services);
         }
         String reason = switch (data.kind()) {
@@ -220,6 +221,6 @@ public final class DrainPreviewer {
     }
 
     private String obstacle(VolumeRecord volume) {
-        return VolumeDrainer.obstacle(state, volume, NodeFit::rejection);
+        return VolumeDrainer.obstacle(state, volume, NodeFit.RULES);
     }
 }

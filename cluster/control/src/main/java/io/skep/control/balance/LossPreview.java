@@ -1,16 +1,18 @@
 package io.skep.control.balance;
 
-import io.skep.control.balance.DrainPreview.TaskOutcome;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
-import io.skep.control.scheduler.NodeFit;
+import io.skep.control.scheduler.TrialPlacement;
+import io.skep.control.volume.DataArchitecture;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.ReplicaStatus;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
@@ -20,10 +22,8 @@ import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -64,11 +64,10 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
                         .anyMatch(each -> each.getSpec().getAvailability() != NodeSpec.Availability.DRAIN
                                 && Nodes.withoutExecutor(each).isEmpty());
         List<ServiceOutcome> outcomes = new ArrayList<>();
-        Map<String, List<Task>> takenOver = new HashMap<>();
-        // A drain places the tasks as a loss does, with the resources that the earlier ones have taken.
-        for (TaskOutcome drained : DrainPreviewer.preview(state, node, now).tasks()) {
-            outcomes.add(outcome(state, drained, quorum, takenOver));
-        }
+        List<Task> tasks = TrialPlacement.tasksOn(state, node.getId());
+        TrialPlacement placement = afterFailover(state, node, now);
+        placement.replace(tasks);
+        tasks.forEach(task -> outcomes.add(outcome(state, task, placement.result(task), quorum)));
         for (VolumeRecord volume : state.volumes().values()) {
             if (Replicas.pair(volume).getStandbyId().equals(node.getId())) {
                 VolumeRecords.activeTasks(state, volume.getName())
@@ -79,6 +78,22 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
         outcomes.sort(Comparator.comparing(ServiceOutcome::outcome).thenComparing(ServiceOutcome::service));
         outcomes.removeIf(outcome -> !listed.add(outcome.service()));
         return new LossPreview(quorum, address, List.copyOf(outcomes));
+    }
+
+    private static TrialPlacement afterFailover(ClusterState state, Node node, Instant now) {
+        Transaction trial = new Transaction(state, now);
+        trial.put(
+                Kind.NODE,
+                node.toBuilder()
+                        .setStatus(node.getStatus().toBuilder().setState(NodeStatus.State.DOWN))
+                        .build());
+        TrialPlacement placement = new TrialPlacement(trial, now);
+        for (VolumeRecord volume : state.volumes().values()) {
+            if (volume.getNodeId().equals(node.getId()) && waitsFor(state, "", volume) == null) {
+                placement.handOver(volume, Replicas.pair(volume).getStandbyId());
+            }
+        }
+        return placement;
     }
 
     private static ServiceOutcome withoutStandby(Task task, VolumeRecord volume, boolean quorum) {
@@ -96,10 +111,7 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
                         "bring back the managers that are down");
     }
 
-    /** @param takenOver by standby, the tasks that it has been given so far */
-    private static ServiceOutcome outcome(
-            ClusterState state, TaskOutcome drained, boolean quorum, Map<String, List<Task>> takenOver) {
-        Task task = drained.task();
+    private static ServiceOutcome outcome(ClusterState state, Task task, TrialPlacement.Result next, boolean quorum) {
         String service = task.getServiceAnnotations().getName();
         long others = state.tasksOfService(task.getServiceId()).stream()
                 .filter(other ->
@@ -123,36 +135,31 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
         }
         if (!quorum) {
             return new ServiceOutcome(service, Outcome.WAITS, "the cluster would have no quorum", "run three managers");
-        } else if (!volumes.isEmpty()) {
-            String standbyId = Replicas.pair(volumes.getFirst()).getStandbyId();
-            return onStandby(state, task, standbyId, takenOver.computeIfAbsent(standbyId, _ -> new ArrayList<>()));
-        } else if (drained.targetId().isEmpty()) {
-            return new ServiceOutcome(service, Outcome.WAITS, drained.reason(), "");
+        } else if (next.nodeId().isEmpty()) {
+            // A standby is chosen for one group of volumes, and may lack the resources for several at once.
+            String fix = volumes.isEmpty() || task.getSlot() == 0
+                    ? ""
+                    : "free resources on "
+                            + VolumeRecords.nodeName(
+                                    state, Replicas.pair(volumes.getFirst()).getStandbyId());
+            return new ServiceOutcome(service, Outcome.WAITS, next.reason(), fix);
         }
-        String target = "on " + VolumeRecords.nodeName(state, drained.targetId());
-        return MountData.leftBehind(state, task).stream()
-                .findFirst()
-                .map(data -> new ServiceOutcome(
-                        service,
-                        Outcome.RETURNS_WITHOUT_DATA,
-                        target + ", but " + data.name() + " stays behind",
-                        "keep the data in a replicated volume"))
-                .orElseGet(() -> new ServiceOutcome(service, Outcome.RETURNS, target, "a second replica keeps it up"));
-    }
-
-    /** A standby is chosen for one group of volumes, and may lack the resources for several at once. */
-    private static ServiceOutcome onStandby(ClusterState state, Task task, String standbyId, List<Task> takenOver) {
-        String service = task.getServiceAnnotations().getName();
-        String name = VolumeRecords.nodeName(state, standbyId);
-        Node standby = state.nodes().get(standbyId);
-        takenOver.add(task);
-        String rejection = standby == null ? "it was removed" : NodeFit.rejection(state, takenOver, standby);
-        if (rejection == null) {
-            return new ServiceOutcome(service, Outcome.RETURNS, "on " + name + ", with its data", "");
+        String target = "on " + VolumeRecords.nodeName(state, next.nodeId());
+        List<MountData.Storage> left = MountData.leftBehind(state, task);
+        String risk = DataArchitecture.warning(state, task.getNodeId(), next.nodeId());
+        if (!left.isEmpty()) {
+            return new ServiceOutcome(
+                    service,
+                    Outcome.RETURNS_WITHOUT_DATA,
+                    target + ", but " + left.getFirst().name() + " stays behind",
+                    "keep the data in a replicated volume");
+        } else if (risk != null && MountData.takesDataAlong(state, task)) {
+            return new ServiceOutcome(
+                    service, Outcome.RETURNS, target + "; " + risk, "constrain the service to one architecture");
         }
-        takenOver.removeLast();
-        return new ServiceOutcome(
-                service, Outcome.WAITS, "standby " + name + ": " + rejection, "free resources on " + name);
+        return volumes.isEmpty()
+                ? new ServiceOutcome(service, Outcome.RETURNS, target, "a second replica keeps it up")
+                : new ServiceOutcome(service, Outcome.RETURNS, target + ", with its data", "");
     }
 
     private static @Nullable ServiceOutcome waitsFor(ClusterState state, String service, VolumeRecord volume) {

@@ -25,7 +25,7 @@ final class MoveDeadlock {
         while (next < waiting.size()) {
             PlannedMove move = waiting.get(next);
             PlacementModel.Spread spread =
-                    spreads.computeIfAbsent(move.task().getServiceId(), _ -> model.new Spread(move.task()));
+                    spreads.computeIfAbsent(move.task().getServiceId(), _ -> model.new Spread(move.task(), _ -> true));
             if (spread.accepts(move.targetId())) {
                 spread.remove(move.task());
                 var _ = spread.add(move.task(), move.targetId());

@@ -2,10 +2,15 @@ package io.skep.control.balance;
 
 import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityConflict;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.balance.RebalancePlan.Skip;
 import io.skep.control.model.NearGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.orchestrator.TaskFreshness;
@@ -19,6 +24,8 @@ import io.skep.wire.Task;
 import io.skep.wire.UpdateConfig;
 import io.skep.wire.UpdateStatus.UpdateState;
 import io.skep.wire.VolumeRecord;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which tasks a rebalance may move. */
@@ -67,13 +74,30 @@ final class MoveRules {
                         tie.text() + "; set the label " + SkepLabel.REBALANCE.key() + "=true to move it anyway");
     }
 
+    /** Returns the operation on a task's stack or data that a rebalance gives way to, or null. */
+    static @Nullable Skip busy(ClusterState state, Activities activities, Task task) {
+        if (activities.all().isEmpty()) {
+            return null;
+        }
+        List<String> data = MountData.of(task).stream()
+                .flatMap(mount -> Stream.ofNullable(mount.storage(state, task)))
+                .map(MountData.Storage::name)
+                .toList();
+        ActivityConflict conflict = activities.conflict(
+                Activity.ofStack(ActivityKind.MOVE, StackUpdates.stackOf(task.getServiceAnnotations()), data)
+                        .asAutomatic(true));
+        return conflict == null
+                ? null
+                : new Skip(SkipCode.BUSY, conflict.blocker().title() + " is in progress");
+    }
+
     private static @Nullable Skip tieToNode(ClusterState state, Service service, Task task) {
         for (MountData data : MountData.of(task)) {
             MountData.Storage storage = data.storage(state, task);
             if (data instanceof MountData.SystemFile && !data.mount().getReadonly()) {
                 return new Skip(
                         SkipCode.LOCAL_DATA, "it can write to " + data.mount().getSource() + " on its node");
-            } else if (storage != null && storage.staysOnNode()) {
+            } else if (storage != null && (storage.staysOnNode() || data instanceof MountData.HostPath)) {
                 return new Skip(
                         SkipCode.LOCAL_DATA,
                         switch (data) {

@@ -1,10 +1,15 @@
 package io.skep.control.balance;
 
+import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
+import io.skep.control.activity.Activities;
 import io.skep.control.balance.RebalancePlan.PlannedMove;
 import io.skep.control.balance.RebalancePlan.Skip;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.PlacementModel;
+import io.skep.control.volume.DataArchitecture;
+import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -24,6 +29,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,8 +63,8 @@ public final class RebalancePlanner {
         /** Arrivals minus departures, by node ID. */
         final Map<String, Integer> net = new TreeMap<>();
 
-        Movable(PlacementModel model, List<Task> tasks) {
-            this.spread = model.new Spread(tasks.getFirst());
+        Movable(PlacementModel model, List<Task> tasks, Predicate<String> allowed) {
+            this.spread = model.new Spread(tasks.getFirst(), allowed);
             this.tasks = tasks;
             tasks.forEach(task -> byNode.computeIfAbsent(task.getNodeId(), _ -> new ArrayDeque<>())
                     .add(task));
@@ -113,6 +119,7 @@ public final class RebalancePlanner {
 
     private final ClusterState state;
     private final PlacementModel model;
+    private final Activities activities;
     /** The IDs of the available nodes. */
     private final List<String> nodes;
 
@@ -129,6 +136,7 @@ public final class RebalancePlanner {
     private RebalancePlanner(ClusterState state) {
         this.state = state;
         this.model = new PlacementModel(state);
+        this.activities = new Activities(state);
         model.reserveForPendingTasks();
         this.nodes = state.nodes().values().stream()
                 .filter(Nodes::isAvailable)
@@ -175,9 +183,10 @@ public final class RebalancePlanner {
         for (List<Task> slot : slots.values()) {
             Task task = slot.getFirst();
             Skip obstacle = MoveRules.obstacle(state, service, task);
+            obstacle = obstacle != null ? obstacle : MoveRules.busy(state, activities, task);
             if (obstacle != null) {
                 skipped.putIfAbsent(DisplayFormat.serviceName(service), obstacle);
-                unsettled |= MoveRules.isUpdating(service);
+                unsettled |= MoveRules.isUpdating(service) || obstacle.code() == SkipCode.BUSY;
             } else if (slot.size() == 1 && MoveRules.isSettled(state, service, task)) {
                 // A task can survive a placement change, but its replacement would have the new placement.
                 movable.add(
@@ -187,10 +196,26 @@ public final class RebalancePlanner {
             }
         }
         if (!movable.isEmpty()) {
-            Movable added = new Movable(model, movable);
+            Movable added = new Movable(model, movable, targetsOf(movable));
             services.add(added);
             added.byNode.keySet().forEach(nodeId -> servicesOn(nodeId).add(added));
         }
+    }
+
+    /** Returns the nodes that the placement rules allow. Evenness is no reason to take data to a new architecture. */
+    private Predicate<String> targetsOf(List<Task> tasks) {
+        Task sample = tasks.getFirst();
+        if (sample.getSpec().getContainer().getMountsCount() == 0) {
+            return _ -> true;
+        }
+        Set<String> present = tasks.stream().map(Task::getNodeId).collect(Collectors.toSet());
+        boolean hasData = MountData.takesDataAlong(state, sample);
+        return state.nodes().values().stream()
+                .filter(node -> NodeFit.ruleRejection(state, sample, node) == null)
+                .map(Node::getId)
+                .filter(id ->
+                        !hasData || present.stream().anyMatch(source -> !DataArchitecture.differs(state, source, id)))
+                .collect(Collectors.toSet())::contains;
     }
 
     private Set<Movable> servicesOn(String nodeId) {

@@ -1,6 +1,7 @@
 package io.skep.control.balance;
 
 import io.skep.common.HumanDuration;
+import io.skep.control.activity.Activities;
 import io.skep.control.balance.RebalancePlan.PlannedMove;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
@@ -213,6 +214,7 @@ public final class Rebalancer implements Loop {
                 && target != null
                 && MoveRules.isSettled(state, service, task)
                 && MoveRules.obstacle(state, service, task) == null
+                && MoveRules.busy(state, new Activities(state), task) == null
                 && slots.tasks(state, SlotKey.of(service, task)).stream()
                                 .filter(TaskStates::isDesired)
                                 .count()

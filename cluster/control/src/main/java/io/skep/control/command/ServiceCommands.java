@@ -20,6 +20,7 @@ import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.rotation.VersionRules;
 import io.skep.control.update.UpdateMode;
 import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.ImageVolumeTargets;
 import io.skep.control.volume.VolumeLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -103,7 +104,7 @@ final class ServiceCommands {
             updated = updated(state, service, now, request);
         }
         TaskLimit.check(state, service.getSpec(), updated.getSpec());
-        updated = withLabelsApplied(state, service, updated);
+        updated = ImageVolumeTargets.remembered(state, service, withLabelsApplied(state, service, updated));
         Lookups.requireVersion(Kind.SERVICE, service, true, request.getServiceVersion());
         return CommandResults.of(transaction.put(Kind.SERVICE, updated));
     }

@@ -6,6 +6,7 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.ImageVolumeTargets;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -24,7 +25,7 @@ final class ServiceStateCommands {
     static CommandResult change(Transaction transaction, Instant now, ChangeServiceState request) {
         Service service = Lookups.require(transaction.state(), Kind.SERVICE, request.getServiceId());
         Service changed = switch (request.getAction()) {
-            case STOP -> stopped(service, now);
+            case STOP -> ImageVolumeTargets.remembered(transaction.state(), service, stopped(service, now));
             case START -> started(transaction.state(), service, now);
             case RESTART -> service.getStopped() ? started(transaction.state(), service, now) : restarted(service, now);
             case UNRECOGNIZED -> throw Lookups.invalidArgument();

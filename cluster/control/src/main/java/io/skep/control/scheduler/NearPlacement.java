@@ -1,6 +1,7 @@
 package io.skep.control.scheduler;
 
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NearGroups;
@@ -9,13 +10,16 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.NodeSelection;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeObstacle;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -63,9 +67,7 @@ final class NearPlacement {
         List<Predicate<String>> rules = List.of(
                 nodesOf(others.stream()
                         .filter(other -> DisplayFormat.serviceName(other).equalsIgnoreCase(anchor)))::contains,
-                owners(others.stream()
-                        .flatMap(other -> NamedMount.of(other, 1).stream())
-                        .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name()))))::contains,
+                owners(others.stream().flatMap(this::volumesOf))::contains,
                 withOthers::contains,
                 nodesOf(Stream.of(own))::contains,
                 nodeId -> matches(constraints, nodeId),
@@ -77,6 +79,38 @@ final class NearPlacement {
             chosen = preferred.isEmpty() ? chosen : preferred;
         }
         return NodeSelection.of(chosen);
+    }
+
+    /**
+     * Names each member that the task would run apart from on a node.
+     *
+     * @param moving the IDs of the services that move with it
+     */
+    Stream<String> separations(Set<String> moving, String nodeId) {
+        return members.stream()
+                .filter(member -> !moving.contains(member.getId()) && !TaskStates.isGlobal(member))
+                .filter(member -> {
+                    Set<String> nodes = futureNodes(member);
+                    return !nodes.isEmpty() && !nodes.contains(nodeId);
+                })
+                .map(member -> "service " + task.getServiceAnnotations().getName() + " will run apart from service "
+                        + DisplayFormat.serviceName(member) + " (" + SkepLabel.NEAR.key() + ")");
+    }
+
+    /** Returns the available nodes on which a member runs, or will run after a move or a failover. */
+    private Set<String> futureNodes(Service member) {
+        Set<String> nodes = new HashSet<>(nodesOf(Stream.of(member)));
+        nodes.addAll(owners(volumesOf(member)));
+        volumesOf(member)
+                .filter(volume -> volume.getNodeId().equals(task.getNodeId()))
+                .forEach(volume -> nodes.add(Replicas.pair(volume).getStandbyId()));
+        nodes.removeIf(id -> !Nodes.isAvailable(state.nodes().get(id)));
+        return nodes;
+    }
+
+    private Stream<VolumeRecord> volumesOf(Service service) {
+        return NamedMount.of(service, 1).stream()
+                .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())));
     }
 
     private boolean matches(List<Constraint> constraints, String nodeId) {
@@ -93,7 +127,7 @@ final class NearPlacement {
 
     private static Set<String> owners(Stream<VolumeRecord> volumes) {
         return volumes.filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED)
-                .map(VolumeRecord::getNodeId)
+                .map(volume -> VolumeRecords.isMoving(volume) ? volume.getMove().getTargetId() : volume.getNodeId())
                 .collect(Collectors.toSet());
     }
 

@@ -1,6 +1,7 @@
 package io.skep.control.scheduler;
 
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.MoveTargetCheck;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.GenericResource;
@@ -13,6 +14,22 @@ import org.jspecify.annotations.Nullable;
 
 /** Applies the scheduler's filters and each {@link PlacementRule} to one node, without scheduling anything. */
 public final class NodeFit {
+    /** The check for moves, drains and standbys. */
+    public static final MoveTargetCheck RULES = new MoveTargetCheck() {
+        @Override
+        public @Nullable String rejection(ClusterState state, List<Task> tasks, Node node) {
+            return NodeFit.rejection(state, tasks, node);
+        }
+
+        @Override
+        public List<String> drawbacks(ClusterState state, List<Task> tasks, Node node) {
+            return PlacementRule.IN_ORDER.stream()
+                    .flatMap(rule -> rule.moveDrawbacks(state, tasks, node))
+                    .distinct()
+                    .toList();
+        }
+    };
+
     private final ClusterState state;
     private final Node node;
     private final NodeLoad load;
@@ -41,6 +58,17 @@ public final class NodeFit {
         return null;
     }
 
+    /** Returns why a {@link PlacementRule} keeps a task off a node, however much room that has, or null. */
+    public static @Nullable String ruleRejection(ClusterState state, Task task, Node node) {
+        for (PlacementRule rule : PlacementRule.IN_ORDER) {
+            String rejection = rule.moveRejection(state, task, node);
+            if (rejection != null) {
+                return rejection;
+            }
+        }
+        return null;
+    }
+
     /** Counts a task as running on the node and returns null, or returns why it does not fit. */
     @Nullable
     String add(Task task) {
@@ -51,11 +79,9 @@ public final class NodeFit {
         if (filter != null) {
             return filter.explain(1);
         }
-        for (PlacementRule rule : PlacementRule.IN_ORDER) {
-            String rejection = rule.moveRejection(state, task, node);
-            if (rejection != null) {
-                return rejection;
-            }
+        String rejection = ruleRejection(state, task, node);
+        if (rejection != null) {
+            return rejection;
         }
         List<GenericResource> claimed = load.claim(task.getSpec().getResources().getReservations());
         load.add(task.toBuilder()

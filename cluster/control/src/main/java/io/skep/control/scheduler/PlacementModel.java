@@ -9,15 +9,14 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BinaryOperator;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 
-/** A copy of the nodes' loads on which tasks are moved on trial, with the scheduler's filters and ranking. */
+/** A copy of the nodes' loads on which a rebalance tries its moves, with the scheduler's filters and ranking. */
 public final class PlacementModel {
     private final ClusterState state;
     private final Map<String, NodeLoad> loads = new HashMap<>();
@@ -57,6 +56,7 @@ public final class PlacementModel {
     /** The tasks of one service in the model. Create one per service, before any of its tasks moves. */
     public final class Spread {
         private final NodeFilters filters;
+        private final Predicate<String> allowed;
         private final List<String> levels;
         private final Map<String, Integer> onNode = new HashMap<>();
         /** By the label values that lead to a branch of the spread preferences. */
@@ -66,8 +66,12 @@ public final class PlacementModel {
         private List<String> targets = List.of();
         private int targetsAsOf = -1;
 
-        /** @param sample a task with the requirements of the service's next tasks */
-        public Spread(Task sample) {
+        /**
+         * @param sample a task with the requirements of the service's next tasks
+         * @param allowed whether the node with an ID may take them, if it passes the filters
+         */
+        public Spread(Task sample, Predicate<String> allowed) {
+            this.allowed = allowed;
             filters = NodeFilters.of(sample);
             levels = filters.requirement().levels();
             for (Task task : state.tasksOfService(sample.getServiceId())) {
@@ -127,7 +131,9 @@ public final class PlacementModel {
         /** Returns whether a node can take another task. One that is ranked last takes none. */
         public boolean accepts(String nodeId) {
             NodeLoad load = load(nodeId);
-            return !load.isRankedLast() && filters.rejection(load, onNode.getOrDefault(nodeId, 0)) == null;
+            return !load.isRankedLast()
+                    && allowed.test(nodeId)
+                    && filters.rejection(load, onNode.getOrDefault(nodeId, 0)) == null;
         }
 
         /** Returns the node of each branch that the scheduler would choose for another task, the best one first. */
@@ -140,7 +146,7 @@ public final class PlacementModel {
                         .thenComparing(NodeLoad::nodeId);
                 Map<List<String>, NodeLoad> best = new HashMap<>();
                 for (NodeLoad load : pool()) {
-                    if (filters.admits(load, onNode.getOrDefault(load.nodeId(), 0))) {
+                    if (allowed.test(load.nodeId()) && filters.admits(load, onNode.getOrDefault(load.nodeId(), 0))) {
                         best.merge(path(load.nodeId()), load, BinaryOperator.minBy(bestFirst));
                     }
                 }
@@ -153,40 +159,11 @@ public final class PlacementModel {
             return targets;
         }
 
-        /**
-         * Returns the node for a task that shares its network namespace. There must be {@link #targets}.
-         *
-         * @param group the task, then its companions
-         */
-        public String bestTargetFor(List<Task> group) {
-            GroupFit fit = new GroupFit(state, group.getFirst(), group.subList(1, group.size()));
-            return pool().stream()
-                    .map(NodeLoad::nodeId)
-                    .filter(nodeId -> fit.count(nodeId) == fit.best())
-                    .min(Comparator.<String, int[]>comparing(this::rank, Arrays::compare)
-                            .thenComparing(Comparator.naturalOrder()))
-                    .orElse(targets().getFirst());
-        }
-
         private List<NodeLoad> pool() {
             return pools.computeIfAbsent(
                     filters.requirement(),
                     requirement ->
                             loads.values().stream().filter(requirement::isMetBy).toList());
-        }
-
-        /** Returns why no node can run another task, with the scheduler's messages. */
-        public String rejections() {
-            Map<NodeFilter, Integer> counts = new EnumMap<>(NodeFilter.class);
-            loads.forEach((id, load) -> {
-                NodeFilter filter = filters.rejection(load, onNode.getOrDefault(id, 0));
-                if (filter != null) {
-                    counts.merge(filter, 1, Integer::sum);
-                }
-            });
-            return counts.entrySet().stream()
-                    .map(each -> each.getKey().explain(each.getValue()))
-                    .collect(Collectors.joining("; "));
         }
 
         /** Takes a task off its node. */

@@ -6,6 +6,10 @@ import io.skep.control.data.DataPlacement;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.NearGroups;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.volume.DataArchitecture;
+import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.MountData;
+import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
@@ -14,7 +18,11 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * {@link TaskPlacement} applies them to a pending task, and {@link NodeFit} to one that would move.
  */
 enum PlacementRule {
-    /** Unpinned data. Moves do not check it. */
+    /** Unpinned data. */
     DATA {
         @Override
         boolean mayApply(ClusterState state, NearGroups near, Task task) {
@@ -34,6 +42,16 @@ enum PlacementRule {
         Selector selector(TaskPlacement placement) {
             DataPlacement data = new DataPlacement(placement.state(), placement.task());
             return data.applies() ? data::select : null;
+        }
+
+        @Override
+        Stream<String> moveDrawbacks(ClusterState state, List<Task> tasks, Node node) {
+            return tasks.stream()
+                    .flatMap(task -> MountData.leftBehind(state, task).stream()
+                            .filter(data -> DataRecords.latestCopies(state, data.name()).stream()
+                                    .noneMatch(use -> use.getNodeId().equals(node.getId())))
+                            .map(data -> data.name() + " of service "
+                                    + task.getServiceAnnotations().getName() + " is not pinned, and stays behind"));
         }
     },
 
@@ -110,7 +128,36 @@ enum PlacementRule {
         }
     },
 
-    /** The preference for the node of other services. Moves do not check it. */
+    /** The preference for the architecture of a shared volume's last writer. Moves compare that of the owner. */
+    ARCHITECTURE {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            // Only together with VOLUMES, which need not be evaluated twice.
+            return false;
+        }
+
+        @Override
+        @Nullable
+        Selector selector(TaskPlacement placement) {
+            for (VolumeRecord volume : placement.volumes().volumes()) {
+                if (volume.getKind() == VolumeRecord.Kind.SHARED
+                        && !volume.getNodeId().isEmpty()
+                        && NamedMount.of(placement.task()).stream()
+                                .anyMatch(mount ->
+                                        mount.isWriter() && mount.name().equals(volume.getName()))) {
+                    return candidateIds -> {
+                        List<String> alike = candidateIds.stream()
+                                .filter(id -> !DataArchitecture.differs(placement.state(), volume.getNodeId(), id))
+                                .toList();
+                        return NodeSelection.of(alike.isEmpty() ? candidateIds : alike);
+                    };
+                }
+            }
+            return null;
+        }
+    },
+
+    /** The preference for the node of other services. */
     NEAR {
         @Override
         boolean mayApply(ClusterState state, NearGroups near, Task task) {
@@ -125,6 +172,15 @@ enum PlacementRule {
             return group.isEmpty() || !placement.fixedNodeId().isEmpty()
                     ? null
                     : new NearPlacement(placement.state(), placement.task(), group)::select;
+        }
+
+        @Override
+        Stream<String> moveDrawbacks(ClusterState state, List<Task> tasks, Node node) {
+            NearGroups near = new NearGroups(state);
+            Set<String> moving = tasks.stream().map(Task::getServiceId).collect(Collectors.toSet());
+            return tasks.stream()
+                    .flatMap(task -> new NearPlacement(state, task, near.members(state, task.getServiceId()))
+                            .separations(moving, node.getId()));
         }
     };
 
@@ -155,6 +211,11 @@ enum PlacementRule {
     @Nullable
     Selector selector(TaskPlacement placement) {
         return null;
+    }
+
+    /** Returns the preferences of the rule that tasks would give up by moving to a node together. */
+    Stream<String> moveDrawbacks(ClusterState state, List<Task> tasks, Node node) {
+        return Stream.empty();
     }
 
     /** Returns why a task could not move to a node together with its pinned volumes, or null. */

@@ -14,6 +14,7 @@ import io.skep.control.model.TaskWaits;
 import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -522,6 +523,23 @@ public final class Scheduler implements Loop {
     public @Nullable VolumeObstacle bindObstacle(ClusterState state, NetworkGroups groups, Task task) {
         TaskPlacement rules = TaskPlacement.of(state, nearGroups, groups, VolumePlacement.of(state, task));
         return obstacle(rules) == null ? select(rules).obstacle() : null;
+    }
+
+    /** Returns why this scheduler has left a task pending, without the commands that its status suggests. */
+    String cause(ClusterState state, Task task) {
+        TaskPlacement rules =
+                TaskPlacement.of(state, nearGroups, new NetworkGroups(state), VolumePlacement.of(state, task));
+        VolumeObstacle obstacle = obstacle(rules);
+        obstacle = obstacle != null ? obstacle : select(rules).obstacle();
+        if (obstacle != null) {
+            return obstacle.cause();
+        }
+        NodeLoad owner = loads.get(rules.volumes().ownerId());
+        NodeFilter filter = owner == null ? null : rejection(task, owner, false);
+        return filter == null
+                ? task.getStatus().getErr()
+                : "node " + VolumeRecords.nodeName(state, rules.volumes().ownerId()) + " cannot run it ("
+                        + filter.explain(1) + ")";
     }
 
     private NodeSelection select(TaskPlacement rules) {

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 
 /**
  * Finds the paths at which a service's image declares volumes that its spec does not mount. Only nodes have the image,
- * so these come from the status of tasks.
+ * so these come from the status of tasks, and a service that loses its tasks remembers them.
  */
 public final class ImageVolumeTargets {
     private ImageVolumeTargets() {}
@@ -27,7 +27,7 @@ public final class ImageVolumeTargets {
 
     static List<String> of(ClusterState state, Service service) {
         Set<String> current = new TreeSet<>();
-        Set<String> earlier = new TreeSet<>();
+        Set<String> earlier = new TreeSet<>(service.getImageVolumesList());
         boolean runs = false;
         for (Task task : state.tasksOfService(service.getId())) {
             runs |= task.getStatus().getState() == TaskState.RUNNING;
@@ -42,6 +42,25 @@ public final class ImageVolumeTargets {
         }
         // A tag may name another image by now, so a running task knows best.
         return List.copyOf(runs || !current.isEmpty() ? current : earlier);
+    }
+
+    /**
+     * Returns the service for a command to store. A separate write would change its version under a client that is
+     * about to update it.
+     */
+    public static Service remembered(ClusterState state, Service before, Service after) {
+        boolean idle = after.getStopped()
+                || (after.getSpec().hasReplicated()
+                        && after.getSpec().getReplicated().getReplicas() == 0);
+        List<String> targets = !image(before).equals(image(after))
+                ? List.of()
+                : idle ? of(state, before) : before.getImageVolumesList();
+        return targets.equals(after.getImageVolumesList())
+                ? after
+                : after.toBuilder()
+                        .clearImageVolumes()
+                        .addAllImageVolumes(targets)
+                        .build();
     }
 
     private static String image(Service service) {

@@ -4,6 +4,7 @@ import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
+import io.skep.wire.DataRecord;
 import io.skep.wire.Driver;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
@@ -76,6 +77,14 @@ public sealed interface MountData {
                 .filter(Storage::staysOnNode)
                 .distinct()
                 .toList();
+    }
+
+    /** Returns whether a task writes data that its replacement on another node continues with. */
+    static boolean takesDataAlong(ClusterState state, Task task) {
+        return of(task).stream()
+                .filter(MountData::isWritableData)
+                .flatMap(data -> Stream.ofNullable(data.storage(state, task)))
+                .anyMatch(storage -> !storage.staysOnNode());
     }
 
     private static MountData ofVolume(Mount mount) {
@@ -169,7 +178,7 @@ public sealed interface MountData {
             // Another task has written what a reader finds in a named volume.
             case Named _ -> isEphemeral() ? null : new Storage(name == null ? source : name, Location.LOCAL);
             case Anonymous _ -> isWritableData() && !isDisposable(labels) ? new Storage(source, Location.LOCAL) : null;
-            case HostPath host -> isWritableData() && !isEphemeral() ? new Storage(host.source(), Location.HOST) : null;
+            case HostPath host -> isWritableData() && !isEphemeral() ? host.place(state) : null;
             case External _ -> new Storage(source, Location.REMOTE);
             case InMemory _, SystemFile _ -> null;
         };
@@ -266,6 +275,12 @@ public sealed interface MountData {
         /** Returns whether a stack remembers which node has this data. */
         public boolean isRemembered() {
             return isWritableData() && !isEphemeral() && belongsToApplication();
+        }
+
+        private Storage place(ClusterState state) {
+            DataRecord data = state.dataRecords().get(path);
+            return new Storage(
+                    isFixed() ? path : source, data != null && data.getShared() ? Location.REMOTE : Location.HOST);
         }
 
         /** Returns false for a directory of which each node has its own, such as {@code /var/lib/docker}. */

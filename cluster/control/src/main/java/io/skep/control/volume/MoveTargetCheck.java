@@ -6,10 +6,14 @@ import io.skep.wire.Task;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the scheduler's filters whether a node could run the tasks of a move. */
-@FunctionalInterface
+/** Asks the scheduler's filters and rules whether a node could run the tasks of a move. */
 public interface MoveTargetCheck {
     /** Returns why a node could not run all of these tasks in addition to its own, or null if it could. */
     @Nullable
     String rejection(ClusterState state, List<Task> tasks, Node node);
+
+    /** Returns what these tasks would give up on a node that can run them. */
+    default List<String> drawbacks(ClusterState state, List<Task> tasks, Node node) {
+        return List.of();
+    }
 }

@@ -127,12 +127,20 @@ final class StandbyChoice {
         if (best != null && present != null && !isOverdue(best) && hasRoomFor(volumes, present)) {
             return present;
         }
-        return state.nodes().values().stream()
+        List<Node> candidates = state.nodes().values().stream()
                 .filter(node -> !node.getId().equals(group.sourceId()) && rejection(volumes, node) == null)
-                .min(Comparator.comparing((Node node) -> !Nodes.isAvailable(node) || isNeededForQuorum(state, node))
+                .toList();
+        if (candidates.isEmpty()) {
+            return present;
+        }
+        MoveTargets targets = new MoveTargets(state, group, new IdleUsers(state), check);
+        return candidates.stream()
+                .min(targets.byArchitecture()
+                        .thenComparing(node -> !Nodes.isAvailable(node) || isNeededForQuorum(state, node))
+                        .thenComparing(targets.byDrawbacks())
                         .thenComparingLong(this::standbyCount)
                         .thenComparing(Node::getId))
-                .orElse(present);
+                .orElseThrow();
     }
 
     private boolean isOverdue(VolumeRecord volume) {

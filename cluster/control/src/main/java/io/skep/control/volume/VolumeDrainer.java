@@ -1,10 +1,16 @@
 package io.skep.control.volume;
 
+import io.skep.common.ShellWords;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityConflict;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.notification.NotificationOutbox;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
@@ -28,7 +34,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts moves for the pinned volumes of the tasks on drained nodes.
+ * Starts moves for the pinned volumes on drained nodes that a service mounts, whether or not it runs.
  *
  * <p>Its turn comes before the orchestrators', which leave a task on a drained node if its volume has such a move. If
  * no node can take a volume, no move starts and the drain stops the task. After a failed move the task keeps running,
@@ -68,7 +74,7 @@ public final class VolumeDrainer implements Loop {
                 case VolumeRecord volume -> !VolumeRecords.isMoving(volume);
                 // A task that ends frees resources, and a new one may need a volume on a drained node.
                 case Task task -> event.before() == null || TaskStates.isTerminal(task);
-                default -> event.kind() == Kind.SERVICE;
+                default -> event.kind() == Kind.SERVICE || event.kind() == Kind.DATA || Activities.mayChange(event);
             };
         }
     }
@@ -112,20 +118,29 @@ public final class VolumeDrainer implements Loop {
         }
         state = transaction.state();
         VolumeGroup.Finder groups = new VolumeGroup.Finder(state);
+        IdleUsers idle = new IdleUsers(state);
+        Activities activities = new Activities(state);
         Set<String> done = new HashSet<>();
         for (String name : stranded) {
             VolumeRecord volume = state.volumes().get(name);
             if (volume != null && !done.contains(name)) {
-                VolumeGroup group = groups.of(List.of(volume));
-                group.volumes().forEach(member -> done.add(member.getName()));
-                if (!group.tasks().isEmpty() && group.obstacle(state) == null) {
-                    start(transaction, now, group, incoming);
+                // An earlier move of this plan may have taken some of the volumes.
+                VolumeGroup group = idle.group(groups, volume).in(transaction.state());
+                MoveTargets targets = new MoveTargets(transaction.state(), group, idle, check);
+                if (targets.hasUsers() && obstacle(transaction.state(), activities, group) == null) {
+                    group.volumes().forEach(member -> done.add(member.getName()));
+                    start(transaction, now, group, targets, incoming);
                 }
             }
         }
     }
 
-    private void start(Transaction transaction, Instant now, VolumeGroup group, Map<String, Integer> incoming) {
+    private void start(
+            Transaction transaction,
+            Instant now,
+            VolumeGroup group,
+            MoveTargets targets,
+            Map<String, Integer> incoming) {
         VolumeMove last = group.volumes().stream()
                 .map(VolumeRecord::getMove)
                 .filter(move -> move.getDraining() && move.getSourceId().equals(group.sourceId()))
@@ -136,14 +151,14 @@ public final class VolumeDrainer implements Loop {
         }
         Instant nextRound = ProtoTimes.instant(last.getSince()).plus(RETRY_DELAY);
         List<String> failed = last.getFailedTargetIdsList();
-        Node target = bestTarget(transaction.state(), group, failed, incoming);
+        Node target = bestTarget(transaction.state(), group, targets, failed, incoming);
         if (target == null && !failed.isEmpty()) {
             if (nextRound.isAfter(now)) {
                 wakeAt(nextRound);
                 return;
             }
             failed = List.of();
-            target = bestTarget(transaction.state(), group, failed, incoming);
+            target = bestTarget(transaction.state(), group, targets, failed, incoming);
         }
         if (target != null) {
             incoming.merge(target.getId(), group.volumes().size(), Integer::sum);
@@ -154,55 +169,85 @@ public final class VolumeDrainer implements Loop {
                             .setId(ids.nextId())
                             .setTargetId(target.getId())
                             .addAllFailedTargetIds(failed));
+            if (!last.getTargetId().equals(target.getId())) {
+                warnOfArchitecture(transaction, now, group, target);
+            }
+        }
+    }
+
+    /** The docker CLI and the dashboard drain a node without a preview. */
+    private static void warnOfArchitecture(Transaction transaction, Instant now, VolumeGroup group, Node target) {
+        String warning = DataArchitecture.warning(transaction.state(), group.sourceId(), target.getId());
+        String name = group.volumes().getFirst().getName();
+        if (warning != null) {
+            NotificationOutbox.announce(
+                    transaction,
+                    now,
+                    "volume " + name + ": a drain moves it to another architecture",
+                    List.of(warning),
+                    "move it back when its node is active again\nskep volume move " + name + " --to "
+                            + ShellWords.quote(VolumeRecords.nodeName(transaction.state(), group.sourceId())));
         }
     }
 
     /**
-     * Returns a node that can take a group, or null: its standby, or the one with the fewest tasks and incoming
-     * volumes.
+     * Returns a node that can take a group, or null. Among those that suit its data and tasks best, that is its
+     * standby, or the one with the fewest tasks and incoming volumes.
      */
-    private @Nullable Node bestTarget(
-            ClusterState state, VolumeGroup group, List<String> excluded, Map<String, Integer> incoming) {
-        record Candidate(Node node, long load) {}
+    private static @Nullable Node bestTarget(
+            ClusterState state,
+            VolumeGroup group,
+            MoveTargets targets,
+            List<String> excluded,
+            Map<String, Integer> incoming) {
         String standbyId = Replicas.pair(group.volumes().getFirst()).getStandbyId();
         return state.nodes().values().stream()
-                .filter(node -> !excluded.contains(node.getId()))
-                .map(node -> new Candidate(
-                        node,
-                        incoming.getOrDefault(node.getId(), 0)
+                .filter(node -> !excluded.contains(node.getId()) && targets.rejection(node) == null)
+                .min(targets.byArchitecture()
+                        .thenComparing(targets.byDrawbacks())
+                        .thenComparing(node -> !node.getId().equals(standbyId))
+                        .thenComparingLong(node -> incoming.getOrDefault(node.getId(), 0)
                                 + state.tasksOfNode(node.getId()).stream()
                                         .filter(TaskStates::isDesired)
-                                        .count()))
-                .sorted(Comparator.comparing((Candidate candidate) ->
-                                !candidate.node().getId().equals(standbyId))
-                        .thenComparingLong(Candidate::load)
-                        .thenComparing(candidate -> candidate.node().getId()))
-                .map(Candidate::node)
-                .filter(node -> group.rejection(state, node, check) == null)
-                .findFirst()
+                                        .count())
+                        .thenComparing(Node::getId))
                 .orElse(null);
     }
 
     /** Returns why a drain of its owner does not move a pinned volume. Reads all services. */
     public static String obstacle(ClusterState state, VolumeRecord volume, MoveTargetCheck check) {
-        VolumeGroup group = new VolumeGroup.Finder(state).of(List.of(volume));
-        String obstacle = group.obstacle(state);
+        IdleUsers idle = new IdleUsers(state);
+        VolumeGroup group = idle.group(new VolumeGroup.Finder(state), volume);
+        MoveTargets targets = new MoveTargets(state, group, idle, check);
+        String obstacle = obstacle(state, new Activities(state), group);
         if (obstacle != null) {
             return obstacle;
-        } else if (group.tasks().isEmpty()) {
+        } else if (!targets.hasUsers()) {
             return "only a global service uses it";
-        }
-        String rejection = state.nodes().values().stream()
-                .filter(Nodes::isAvailable)
-                .sorted(Comparator.comparing(DisplayFormat::name))
-                .flatMap(node -> Stream.ofNullable(group.rejection(state, node, check))
-                        .map(why -> DisplayFormat.name(node) + ": " + why))
-                .findFirst()
-                .orElse(null);
-        if (volume.getMove().getDraining() && volume.getMove().getPhase() != Phase.COMPLETED) {
+        } else if (volume.getMove().getDraining() && volume.getMove().getPhase() != Phase.COMPLETED) {
             return "its last move did not finish; see \"skep volume inspect " + volume.getName() + "\"";
         }
-        return rejection == null ? "no other node is available" : "no node can take it (" + rejection + ")";
+        return state.nodes().values().stream()
+                .filter(Nodes::isAvailable)
+                .sorted(Comparator.comparing(DisplayFormat::name))
+                .flatMap(node -> Stream.ofNullable(targets.rejection(node))
+                        .map(why -> "no node can take it (" + DisplayFormat.name(node) + ": " + why + ")"))
+                .findFirst()
+                .orElse("no other node is available");
+    }
+
+    /** A move that only has to wait starts anyway, and waits in its record, so that its tasks keep running. */
+    private static @Nullable String obstacle(ClusterState state, Activities activities, VolumeGroup group) {
+        String obstacle = group.drainObstacle(state);
+        return obstacle != null
+                ? obstacle
+                : group.volumes().stream()
+                        .flatMap(volume -> Stream.ofNullable(
+                                activities.conflict(Activity.of(ActivityKind.MOVE, volume.getName()))))
+                        .filter(ActivityConflict::isRefusal)
+                        .map(conflict -> "it moves after " + conflict.blocker().title())
+                        .findFirst()
+                        .orElse(null);
     }
 
     private void wakeAt(Instant time) {

@@ -307,12 +307,12 @@ final class RebalancerTest {
                 .extracting(each -> DisplayFormat.name(each.task()) + " " + each.action() + " " + each.targetId())
                 .containsExactly(
                         "db.1 WITH_VOLUMES b",
-                        "files.1 STOP_FIRST c",
+                        "files.1 STOP_FIRST b",
                         "nas.1 PENDING ",
                         "probe.a STOP ",
                         "stuck.1 PENDING ",
-                        "web.1 START_FIRST b",
-                        "web.2 START_FIRST c");
+                        "web.1 START_FIRST c",
+                        "web.2 START_FIRST b");
         assertThat(preview.data())
                 .extracting(each -> each.data().name() + " " + each.moves() + " " + each.services())
                 .containsExactly("data true [db]", "media false [nas]", "uploads false [files]");

@@ -203,6 +203,32 @@ final class PlainDeploymentTest {
     }
 
     @Test
+    void aKeptAnonymousVolumeMayHaveBeenUpgradedButNoSocket() {
+        ServiceSpec.Builder store = spec("store", "app:1");
+        store.getAnnotationsBuilder().putLabels("io.skep.volumes", "keep");
+        store.getTaskBuilder()
+                .getContainerBuilder()
+                .addMountsBuilder()
+                .setType(Mount.Type.VOLUME)
+                .setTarget("/data");
+        ServiceSpec.Builder agent = spec("agent", "app:1");
+        agent.getTaskBuilder()
+                .getContainerBuilder()
+                .addMountsBuilder()
+                .setType(Mount.Type.BIND)
+                .setSource("/run/app.sock")
+                .setTarget("/app.sock");
+        deploy(store, agent);
+        reach(Phase.SUCCEEDED);
+
+        List.of(store, agent)
+                .forEach(spec -> spec.getTaskBuilder().getContainerBuilder().setImage("app:2"));
+        deploy(agent, after(store, "shop_agent"), after(job(BROKEN), "shop_store"));
+        reach(Phase.ROLLED_BACK);
+        assertThat(update().getKeptServicesList()).containsExactly("shop_store");
+    }
+
+    @Test
     void aDetachedDeploymentStaysWhileTheOwnerMovesItsData() {
         ServiceSpec.Builder db = db("app:1");
         db.getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==elsewhere");

@@ -208,7 +208,8 @@ public final class BalanceEndpoints {
         return new DrainForecast(
                 DisplayFormat.name(node),
                 preview.tasks().stream().map(task -> describeTask(state, task)).toList(),
-                preview.data().stream().map(data -> describeData(state, data)).toList());
+                preview.data().stream().map(data -> describeData(state, data)).toList(),
+                preview.warnings());
     }
 
     private static DrainForecast.Task describeTask(ClusterState state, DrainPreview.TaskOutcome outcome) {

@@ -269,7 +269,8 @@ public sealed interface MountData {
 
         /** Returns whether a service's labels ask for a volume record for this path. */
         public boolean isRequested(Annotations service) {
-            return isDataBind() && BackupMounts.lists(service, target());
+            return (isDataBind() && BackupMounts.lists(service, target()))
+                    || (isBind() && ManagedBinds.lists(service, target()));
         }
 
         /** Returns whether a stack remembers which node has this data. */

@@ -155,6 +155,10 @@ final class TaskExplainer {
             return explainPending(task, before);
         }
         String doing = describeProgress(service, task);
+        if (TaskWaits.waitsFor(task, WaitingReason.HOST_PATH_DATA)) {
+            // The end of the previous task, usually a reboot, is not what the owner has to fix.
+            return Finding.waiting(WaitingReason.HOST_PATH_DATA, doing);
+        }
         if (before != null && failed(before) && TaskStates.sameVersion(before, task)) {
             return Finding.of(
                     FindingCode.TASK_RESTARTED,

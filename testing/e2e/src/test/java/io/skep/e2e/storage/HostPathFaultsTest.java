@@ -37,7 +37,9 @@ class HostPathFaultsTest {
         Files.createDirectories(root);
         Path image = lab.image();
         lab.hosts().parallelStream().forEach(host -> {
-            shell(host, "mkfs.ext4 -q ../%1$s.img 64M; mount -o loop ../%1$s.img $PWD".formatted(host.name()));
+            shell(
+                    host,
+                    "mkfs.ext4 -q ../root%1$d.img 64M; mount -o loop ../root%1$d.img $PWD".formatted(host.number()));
             host.startWithContainers();
             host.load(image);
         });

@@ -57,7 +57,7 @@ public final class RecordedActivities {
         state.activityLeases().values().forEach(lease -> add.accept(lease(lease)));
         for (StackUpdate update : state.stackUpdates().values()) {
             if (!update.hasFinishedAt()) {
-                add.accept(deployment(update));
+                add.accept(deployment(state, update));
             }
         }
         for (Task task : state.oneOffTasks()) {
@@ -125,9 +125,18 @@ public final class RecordedActivities {
                 .asWaiting(!hasConversion(volume));
     }
 
-    private static Activity deployment(StackUpdate update) {
+    private static Activity deployment(ClusterState state, StackUpdate update) {
         ActivityKind kind = update.getRequest().getPlain() ? ActivityKind.DEPLOYMENT : ActivityKind.SAFE_UPDATE;
-        return Activity.ofStack(kind, update.getStack(), update.getVolumesList())
+        List<String> data = update.getVolumesList();
+        if (kind == ActivityKind.SAFE_UPDATE && update.getPhase() == StackUpdate.Phase.WAITING && data.isEmpty()) {
+            // It records its volumes only when it begins.
+            data = state.volumes().values().stream()
+                    .filter(volume -> volume.getStack().equals(update.getStack()))
+                    .map(VolumeRecord::getName)
+                    .sorted()
+                    .toList();
+        }
+        return Activity.ofStack(kind, update.getStack(), data)
                 .withId(update.getId())
                 .asAutomatic(update.getRequest().getAutomatic())
                 .asWaiting(update.getPhase() == StackUpdate.Phase.WAITING);

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param progress of the copy
  * @param hostPaths the paths of those volumes that are host paths, by name; the source keeps these for good
  * @param setAside where the target keeps earlier files of the host paths
+ * @param warnings what does not move with the volumes
  */
 public record MoveDetails(
         @OmitEmpty String version,
@@ -41,7 +42,8 @@ public record MoveDetails(
         long retention,
         Progress progress,
         @OmitEmpty Map<String, String> hostPaths,
-        @OmitEmpty List<String> setAside) {
+        @OmitEmpty List<String> setAside,
+        @OmitEmpty List<String> warnings) {
     public boolean hasEnded() {
         return phase == Phase.COMPLETED || phase == Phase.FAILED || phase == Phase.CANCELLED;
     }

@@ -6,6 +6,7 @@ import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
+import io.skep.apitypes.WaitNotices;
 import io.skep.cli.engine.DaemonResponses;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
@@ -23,6 +24,7 @@ record UpgradedConnection(EngineConnection connection, InputStream input) implem
                 HttpVersion.HTTP_1_1, HttpMethod.POST, request.path(), Unpooled.wrappedBuffer(request.body()));
         upgrade.headers()
                 .set(HttpHeaderNames.HOST, "engine")
+                .set(WaitNotices.REQUEST_HEADER, 1)
                 .set(HttpHeaderNames.CONTENT_TYPE, "application/json")
                 .set(HttpHeaderNames.CONTENT_LENGTH, request.body().remaining())
                 .set(HttpHeaderNames.CONNECTION, "Upgrade")

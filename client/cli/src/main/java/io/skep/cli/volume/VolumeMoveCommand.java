@@ -92,6 +92,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
         terminal.out()
                 .println("Moving " + volumes(move, "volume", "", "") + " from " + printable(move.from()) + " to "
                         + printable(move.to()) + ".");
+        move.warnings().forEach(warning -> terminal.err().println("WARNING: " + printable(warning)));
         return detach ? CommandLine.ExitCode.OK : finish(follow(move));
     }
 

@@ -14,6 +14,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NearGroups;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.proxy.ProxyResolver;
@@ -87,7 +88,7 @@ final class ServiceCommands {
         Service service = Lookups.require(state, Kind.SERVICE, request.getServiceId());
         Service updated;
         if (request.getRollback() == UpdateServiceRequest.Rollback.PREVIOUS) {
-            updated = rolledBack(service, now);
+            updated = rolledBack(state, service, now);
             NetworkModeValidation.check(state, updated.getSpec());
             FixedAddresses.check(state, updated.getSpec());
             checkPorts(state, service.getId(), updated.getSpec().getEndpoint());
@@ -151,14 +152,12 @@ final class ServiceCommands {
                 .build();
     }
 
-    private static Service rolledBack(Service service, Instant now) {
+    private static Service rolledBack(ClusterState state, Service service, Instant now) {
         if (!service.hasPreviousSpec()) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION, "service " + service.getId() + " does not have a previous spec");
         }
-        Service.Builder swapped = service.toBuilder()
-                .setSpec(service.getPreviousSpec())
-                .setSpecVersion(service.getPreviousSpecVersion())
+        Service.Builder swapped = RenamedVolumes.returnToPrevious(state, service.toBuilder())
                 .setPreviousSpec(service.getSpec())
                 .setPreviousSpecVersion(service.getSpecVersion());
         // Jobs have no rolling update: a rollback starts a new iteration with the previous spec.

@@ -27,9 +27,7 @@ public final class RenamedVolumes {
         List<Mount> mounts = spec.getTask().getContainer().getMountsList();
         for (int i = 0; i < mounts.size(); i++) {
             Mount mount = mounts.get(i);
-            VolumeRecord renamed = mount.getType() == Mount.Type.VOLUME && oldNames.test(mount.getSource())
-                    ? successor(state, mount.getSource())
-                    : null;
+            VolumeRecord renamed = oldNames.test(mount.getSource()) ? successor(state, mount.getSource()) : null;
             if (renamed != null && isOfStack(state, renamed, spec.getAnnotations())) {
                 next.getTaskBuilder().getContainerBuilder().getMountsBuilder(i).setSource(renamed.getName());
             }

@@ -1,5 +1,7 @@
 package io.skep.control.oneoff;
 
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -8,10 +10,10 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.VolumePlacement;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -86,6 +88,7 @@ public final class OneOffCommands {
 
     private Task create(ClusterState state, Instant now, Service service, ChangeOneOffTask.Create request) {
         admit(state, service);
+        new Activities(state).require(request(state, service));
         Task replica = replica(state, service, request.getReplicaId());
         String id = ids.nextId();
         Task.Builder task = Task.newBuilder()
@@ -120,13 +123,21 @@ public final class OneOffCommands {
         return task.build();
     }
 
+    /** Returns the activity of a command that is about to run for a service. */
+    public static Activity request(ClusterState state, Service service) {
+        Task.Builder task = Task.newBuilder()
+                .setServiceAnnotations(service.getSpec().getAnnotations())
+                .setSpec(service.getSpec().getTask());
+        VolumeRecords.mounts(state, service)
+                .forEach(mount -> task.addVolumeClaimsBuilder().setName(mount.name()));
+        return Activity.ofRun(task.build());
+    }
+
     private static void admit(ClusterState state, Service service) {
         if (!service.getSpec().getTask().hasContainer()) {
             throw refusal(service, "it has no containers");
         }
-        if (StackUpdates.activeSafe(state, service) != null) {
-            throw refusal(service, "a safe update of its stack is in progress; wait for it");
-        }
+
         long count = state.tasks().values().stream()
                 .filter(task -> task.getOneOff().getServiceId().equals(service.getId()) && TaskStates.isDesired(task))
                 .count();

@@ -32,6 +32,7 @@ import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.CreateSecretRequest;
@@ -39,6 +40,7 @@ import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.FileTarget;
 import io.skep.wire.GlobalService;
 import io.skep.wire.Mount;
+import io.skep.wire.MoveVolume;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
@@ -55,8 +57,10 @@ import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateBackups;
+import io.skep.wire.UpdateServiceRequest;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
 import io.skep.wire.VolumeSettings;
 import java.time.Duration;
@@ -79,6 +83,7 @@ final class StackUpdateTest {
             1, skep("a").build(), skep("b").setRole(NodeRole.MANAGER).build());
     private final List<VolumeOperation> performed = new ArrayList<>();
     private Predicate<VolumeOperation> fails = _ -> false;
+    private boolean hangs;
 
     @BeforeEach
     void deploy() {
@@ -274,7 +279,7 @@ final class StackUpdateTest {
         run(Command.newBuilder().setUpdateBackups(UpdateBackups.newBuilder().setBackUpVolume("shop_data")));
         run(start(db("app:2")));
         cluster.advance(Duration.ofSeconds(2));
-        assertThat(UpdateText.status(update())).isEqualTo("waiting for a backup, restore or move of volume shop_data");
+        assertThat(UpdateText.status(update())).isEqualTo("waiting for the backup of volume shop_data");
 
         reach(Phase.SUCCEEDED);
     }
@@ -538,6 +543,165 @@ final class StackUpdateTest {
         assertThat(cluster.state().stackUpdates().values()).hasSize(10).noneMatch(KeptCopies::exists);
     }
 
+    @Test
+    void aWaitingUpdateLocksNothing() {
+        run(start(labelled(job("app:1"), "io.skep.schedule", "* * * * *")));
+        reach(Phase.SUCCEEDED);
+        run(changeState(ChangeServiceState.Action.STOP));
+        cluster.setAvailability("a", NodeSpec.Availability.PAUSE);
+        run(start(db("app:2")));
+        pass(70);
+
+        assertThat(service("job").getSchedule().getRunsList()).isNotEmpty();
+        run(changeState(ChangeServiceState.Action.START));
+        assertThat(update().getPhase()).isEqualTo(Phase.WAITING);
+
+        run(start(db("app:3")));
+        run(Command.newBuilder()
+                .setRemoveService(RemoveServiceRequest.newBuilder()
+                        .setServiceId(service("web").getId())));
+        assertThat(StackUpdates.history(cluster.state(), "shop"))
+                .map(StackUpdate::getPhase)
+                .containsSequence(Phase.SUPERSEDED, Phase.ABORTED);
+    }
+
+    @Test
+    void updatesWaitForACommandWithoutVolumes() {
+        Command.Builder oneOff = Command.newBuilder();
+        oneOff.getChangeOneOffTaskBuilder()
+                .setServiceId(service("web").getId())
+                .getCreateBuilder()
+                .addCommand("migrate");
+        run(oneOff);
+        pass(1);
+        String task = cluster.tasks(Task::hasOneOff).getFirst().getId();
+        for (boolean plain : List.of(true, false)) {
+            Command.Builder automatic = start(db("app:2"));
+            automatic
+                    .getChangeStackUpdateBuilder()
+                    .getStartBuilder()
+                    .setAutomatic(true)
+                    .setPlain(plain);
+            assertThat(cluster.rejection(automatic)).contains("has to wait for");
+        }
+
+        run(start(db("app:2")));
+        pass(10);
+        assertThat(update().getPhase()).isEqualTo(Phase.WAITING);
+        assertThat(cluster.task(task)).matches(TaskStates::isDesired);
+
+        oneOff.getChangeOneOffTaskBuilder().setRemove(task);
+        run(oneOff);
+        reach(Phase.SUCCEEDED);
+    }
+
+    @Test
+    void aCopyThatHangsRestartsTheStack() {
+        run(start(db("app:2")));
+        reach(Phase.COPYING);
+        hangs = true;
+        pass(15 * 60 + 5);
+
+        reach(Phase.ABORTED);
+        assertThat(update().getError()).contains("took more than 15 minutes");
+        assertThat(running()).contains("shop_db app:1");
+    }
+
+    @Test
+    void aRollbackBeginsAGenerationThatOlderCopiesAndAWaitingMoveFollow() {
+        for (String image : List.of("app:2", "app:3")) {
+            run(start(db(image)));
+            reach(Phase.SUCCEEDED);
+        }
+        run(rollBack());
+        run(Command.newBuilder()
+                .setMoveVolume(MoveVolume.newBuilder().setName("shop_data").setTargetId("b")));
+        reach(Phase.SUCCEEDED);
+
+        VolumeRecord volume = Objects.requireNonNull(cluster.state().volumes().get("shop_data"));
+        assertThat(volume.getGeneration()).isEqualTo(2);
+        assertThat(volume).matches(VolumeRecords::isMoving);
+        assertThat(StackUpdates.history(cluster.state(), "shop").get(1))
+                .matches(older -> KeptCopies.isRestorable(cluster.state(), older));
+        assertThat(StackUpdateFindings.of(cluster.state(), cluster.world.now()))
+                .singleElement()
+                .asString()
+                .contains("do not move to node host-b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"stack", "data", "service", "failure", "later"})
+    void aRollbackFollowsAChainOfRenames(String kind) {
+        run(start(db("app:2")));
+        reach(Phase.SUCCEEDED);
+        rename("shop_data", "shop_between");
+        rename("shop_between", "shop_orders");
+
+        Command.Builder back = rollBack();
+        switch (kind) {
+            case "stack" ->
+                back.getChangeStackUpdateBuilder().getRollBackBuilder().setSpecsOnly(true);
+            case "service" ->
+                back.getUpdateServiceBuilder()
+                        .setServiceId(service("db").getId())
+                        .setServiceVersion(service("db").getMeta().getVersion())
+                        .setRollback(UpdateServiceRequest.Rollback.PREVIOUS);
+            case "failure" -> back = start(renamedDb(BROKEN));
+            case "later" -> {
+                for (String image : List.of("app:3", "app:4")) {
+                    run(start(renamedDb(image)));
+                    reach(Phase.SUCCEEDED);
+                }
+                assertThat(cluster.state().volumes().values()).hasSize(1);
+                back.getChangeStackUpdateBuilder().getRollBackBuilder().setTo(1);
+            }
+            default -> {}
+        }
+        run(back);
+        pass(90);
+
+        assertThat(running()).contains(kind.equals("failure") ? "shop_db app:2" : "shop_db app:1");
+        assertThat(cluster.running(service("db").getId())
+                        .getFirst()
+                        .getVolumeClaims(0)
+                        .getName())
+                .isEqualTo("shop_orders");
+    }
+
+    @Test
+    void aRollbackDoesNotFollowAVolumeToAnotherStack() {
+        run(start(db("app:2")));
+        reach(Phase.SUCCEEDED);
+        rename("shop_data", "blog_data");
+
+        assertThat(cluster.rejection(rollBack())).contains("skep volume rename blog_data shop_data");
+    }
+
+    private void rename(String from, String to) {
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateVolumeBuilder()
+                .setName(from)
+                .getRenameBuilder()
+                .setFrom(from)
+                .setTo(to)
+                .setNodeId("a");
+        run(command);
+        pass(5);
+    }
+
+    private static ServiceSpec.Builder renamedDb(String image) {
+        ServiceSpec.Builder spec = db(image);
+        spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setSource("shop_orders");
+        return spec;
+    }
+
+    private Command.Builder changeState(ChangeServiceState.Action action) {
+        return Command.newBuilder()
+                .setChangeServiceState(ChangeServiceState.newBuilder()
+                        .setServiceId(service("db").getId())
+                        .setAction(action));
+    }
+
     private String secretId() {
         return Objects.requireNonNull(cluster.state().secrets().byName("key")).getId();
     }
@@ -577,7 +741,9 @@ final class StackUpdateTest {
                             .setManagerId("b")
                             .addNodeIds("a")
                             .addNodeIds("b")));
-            performOperations();
+            if (!hangs) {
+                performOperations();
+            }
             cluster.advance(Duration.ofSeconds(1));
         }
     }
@@ -589,7 +755,10 @@ final class StackUpdateTest {
                 VolumeReport.Builder report = VolumeReport.newBuilder()
                         .setNodeId(node)
                         .setStack(operation.getStack())
-                        .setVolume(operation.hasJob() ? operation.getVolumes(0).getName() : "")
+                        .setVolume(
+                                operation.hasJob() || operation.hasRename()
+                                        ? operation.getVolumes(0).getName()
+                                        : "")
                         .setOperationId(operation.getId())
                         .setState(
                                 operation.hasCheckpoint()

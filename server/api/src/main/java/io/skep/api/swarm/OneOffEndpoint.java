@@ -1,5 +1,6 @@
 package io.skep.api.swarm;
 
+import io.skep.api.backend.ActivityTurns;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
@@ -13,10 +14,13 @@ import io.skep.apitypes.service.OneOffReport;
 import io.skep.apitypes.service.OneOffRequest;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.control.model.CommandException;
+import io.skep.control.oneoff.OneOffCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeOneOffTask;
+import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
+import io.skep.wire.Service;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -48,10 +52,16 @@ public final class OneOffEndpoint {
         router.add(ServiceRoutes.RUN, Router.InputMode.CONNECTION, this::run);
     }
 
-    private Reply run(TypedCall<None, OneOffRequest, OneOffReport> call) {
-        String serviceId = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"))
+    private Reply run(TypedCall<None, OneOffRequest, OneOffReport> call) throws InterruptedException {
+        ClusterState state = clusterProvider.cluster().read();
+        Service service = ObjectLookup.find(state, Kind.SERVICE, call.path("id"));
+        String serviceId = service.getId();
+        String taskId = ActivityTurns.execute(
+                        clusterProvider.cluster(),
+                        OneOffCommands.request(state, service),
+                        Command.newBuilder()
+                                .setChangeOneOffTask(change(serviceId).setCreate(request(call))))
                 .getId();
-        String taskId = execute(change(serviceId).setCreate(request(call))).getId();
         return new Reply.Hijacked(stream -> {
             CountDownLatch gone = new CountDownLatch(1);
             try {

@@ -9,6 +9,7 @@ import io.skep.apitypes.volume.MoveDetails;
 import io.skep.apitypes.volume.VolumeMoveRoutes;
 import io.skep.common.Times;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.update.StrandedCopies;
 import io.skep.control.volume.MoveStatus;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.manager.ClusterAccess;
@@ -120,6 +121,7 @@ final class VolumeMoveEndpoints {
                         .flatMap(volume -> Stream.ofNullable(state.volumes().get(volume.getName())))
                         .filter(volume -> !volume.getHostPath().isEmpty())
                         .collect(Collectors.toMap(VolumeRecord::getName, VolumeRecord::getHostPath)),
-                move.getSetAsideList());
+                move.getSetAsideList(),
+                StrandedCopies.warnings(state, move));
     }
 }

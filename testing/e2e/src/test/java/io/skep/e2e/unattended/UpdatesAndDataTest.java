@@ -61,7 +61,7 @@ class UpdatesAndDataTest {
         exec("echo command >/db/data/go").expect();
         run.join().expect();
         sync.join().expect();
-        assertThat(exec("cat /db/data/log").lines()).containsExactly("1.0.0", "command", "2.0.0");
+        assertThat(exec("cat /db/data/log").expect().lines()).containsExactly("1.0.0", "command", "2.0.0");
     }
 
     private void anImageThatMovesItsVolumeWaits() throws IOException {
@@ -79,7 +79,7 @@ class UpdatesAndDataTest {
 
         host.skep("update", "run", "shop_app").expect();
         host.skep("restart", "shop_app").expect();
-        assertThat(exec("cat /db/log").lines()).containsExactly("2.0.1", "2.0.1");
+        assertThat(exec("cat /db/log").expect().lines()).containsExactly("2.0.1", "2.0.1");
     }
 
     private void aRollbackFollowsARename() {
@@ -87,7 +87,7 @@ class UpdatesAndDataTest {
         host.skep("volume", "rename", "shop_data", "shop_orders").expect();
         host.skep("stack", "rollback", "shop", "--data").expect();
 
-        assertThat(exec("cat /db/data/log").lines()).containsExactly("1.0.0", "command", "2.0.0", "2.0.0");
+        assertThat(exec("cat /db/data/log").expect().lines()).containsExactly("1.0.0", "command", "2.0.0", "2.0.0");
     }
 
     private void aMoveWarnsAboutTheCopies() {

@@ -137,9 +137,9 @@ final class LoopPhases {
     /** Precedes orchestration, which stops the tasks of a drained node unless they or their volumes are moving. */
     private List<Loop> relocation() {
         return List.of(
-                new VolumeDrainer(state, ids, NodeFit::rejection),
+                new VolumeDrainer(state, ids, NodeFit.RULES),
                 new StartFirstDrainer(state, slots, restarts),
-                new VolumeMover(state, NodeFit::rejection),
+                new VolumeMover(state, NodeFit.RULES),
                 new StaleCopyReaper(state),
                 supervisor(),
                 new OldNameReaper(state),
@@ -195,7 +195,7 @@ final class LoopPhases {
         return List.of(
                 new BackupMountPinner(state, ids),
                 pinner,
-                new ReplicaSupervisor(state, ids, NodeFit::rejection),
+                new ReplicaSupervisor(state, ids, NodeFit.RULES),
                 new VolumeEnforcer(state, new TaskReplacer(slots)),
                 new AliasUpdater(state),
                 new Allocator(state));

@@ -308,6 +308,8 @@ public enum FindingCode {
     REPLICATION_ERROR(Category.DATA),
     /** A replicated volume would not fail over by itself. */
     REPLICATION_NO_FAILOVER(Category.DATA),
+    /** The standby of a replicated volume has another CPU architecture than its primary. */
+    REPLICATION_ARCHITECTURE(Category.DATA),
     /** A node keeps an earlier replica, which no task uses. */
     REPLICA_UNUSED(Category.DATA),
 

@@ -70,7 +70,7 @@ public final class CommandHandler {
         backups = new BackupCommands(ids);
         stackUpdates = new StackUpdateCommands(ids, this::handleForUpdate);
         directChanges = new DirectChanges(ids);
-        moves = new MoveCommands(ids, NodeFit::rejection);
+        moves = new MoveCommands(ids, NodeFit.RULES);
     }
 
     /**

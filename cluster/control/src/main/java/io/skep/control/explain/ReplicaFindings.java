@@ -6,6 +6,7 @@ import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
+import io.skep.control.volume.DataArchitecture;
 import io.skep.control.volume.ReplicaStatus;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
@@ -31,6 +32,7 @@ public final class ReplicaFindings {
         for (VolumeRecord volume : visible.volumes().values()) {
             if (volume.hasReplication()) {
                 addRisk(state, volume, findings);
+                addArchitecture(state, volume, findings);
                 Replicas.kept(volume).forEach(replica -> findings.add(kept(state, volume, replica)));
             }
         }
@@ -72,6 +74,22 @@ public final class ReplicaFindings {
                     volume,
                     "would not fail over by itself: " + obstacle,
                     new Hint("see what the loss of each node would do", "skep node preview-loss")));
+        }
+    }
+
+    private static void addArchitecture(ClusterState state, VolumeRecord volume, List<Finding> findings) {
+        String warning = DataArchitecture.warning(
+                state, volume.getNodeId(), Replicas.pair(volume).getStandbyId());
+        if (warning != null) {
+            findings.add(finding(
+                            FindingCode.REPLICATION_ARCHITECTURE,
+                            Severity.NOTICE,
+                            volume,
+                            "would fail over to another architecture: " + warning,
+                            new Hint(
+                                    "if it holds a database, add a node like its own, and constrain the service by node.platform.arch",
+                                    ""))
+                    .withKey("architecture"));
         }
     }
 

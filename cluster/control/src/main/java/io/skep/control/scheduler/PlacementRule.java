@@ -45,6 +45,12 @@ enum PlacementRule {
         }
 
         @Override
+        @Nullable
+        String moveRejection(ClusterState state, Task task, Node node) {
+            return new DataPlacement(state, task.toBuilder().clearNodeId().build()).rejection(node.getId());
+        }
+
+        @Override
         Stream<String> moveDrawbacks(ClusterState state, List<Task> tasks, Node node) {
             return tasks.stream()
                     .flatMap(task -> MountData.leftBehind(state, task).stream()

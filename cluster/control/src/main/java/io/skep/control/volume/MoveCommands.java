@@ -19,7 +19,6 @@ import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 
 /** Handles the commands that start and cancel a move. The result of both is the move's ID. */
 public final class MoveCommands {
@@ -71,7 +70,7 @@ public final class MoveCommands {
         } else if (volume.getNodeId().equals(target.getId())) {
             throw refusal(prefix + ": it is already on node " + DisplayFormat.name(target));
         }
-        VolumeGroup group = new VolumeGroup.Finder(state).of(List.of(volume));
+        VolumeGroup group = new IdleUsers(state).group(new VolumeGroup.Finder(state), volume);
         if (!VolumeRecords.isMoving(volume)) {
             new Activities(state)
                     .requireNotRefused(Activity.ofStack(

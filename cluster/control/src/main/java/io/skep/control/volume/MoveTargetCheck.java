@@ -13,7 +13,5 @@ public interface MoveTargetCheck {
     String rejection(ClusterState state, List<Task> tasks, Node node);
 
     /** Returns what these tasks would give up on a node that can run them. */
-    default List<String> drawbacks(ClusterState state, List<Task> tasks, Node node) {
-        return List.of();
-    }
+    List<String> drawbacks(ClusterState state, List<Task> tasks, Node node);
 }

@@ -32,6 +32,7 @@ class CommandTreeTest {
             "proxy acme unset",
             "backup create",
             "backup configure",
+            "backup accept",
             "backup cancel",
             "certs init",
             "certs server",

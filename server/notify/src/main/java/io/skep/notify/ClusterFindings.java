@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.backup.content.BackupWarnings;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.backup.run.BackupStatus;
 import io.skep.common.NodeCondition;
@@ -119,6 +120,9 @@ public final class ClusterFindings {
                                 List.of(),
                                 Hint.ofFix(condition.fix()))
                         .withKey(step.kind()));
+            }
+            if (volume != null) {
+                BackupWarnings.finding(volume).ifPresent(findings::add);
             }
         }
         return findings;

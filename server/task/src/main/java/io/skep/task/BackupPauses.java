@@ -7,6 +7,7 @@ import io.skep.engine.record.ContainerStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +30,7 @@ final class BackupPauses {
     private final Supplier<Containers> containers;
     private final Path directory;
     private final Map<String, Integer> users = new ConcurrentHashMap<>();
+    private final Map<String, Long> sinceNanos = new ConcurrentHashMap<>();
 
     /** A handle that releases the pause when closed. */
     interface Pause extends AutoCloseable {
@@ -57,9 +60,11 @@ final class BackupPauses {
         }
     }
 
-    /** Returns whether a backup holds a container. Does not block. */
-    boolean holds(Container container) {
-        return users.containsKey(container.id());
+    /** Returns for how long backups have held a container, or null if none does. Does not block. */
+    @Nullable
+    Duration heldFor(Container container) {
+        Long since = sinceNanos.get(container.id());
+        return since == null ? null : Duration.ofNanos(System.nanoTime() - since);
     }
 
     /** Pauses containers. A container that the user has already paused is not unpaused afterwards. */
@@ -73,6 +78,7 @@ final class BackupPauses {
                 if (running || users.containsKey(container.id())) {
                     held.add(container.id());
                     users.merge(container.id(), 1, Integer::sum);
+                    sinceNanos.putIfAbsent(container.id(), System.nanoTime());
                 }
                 if (running) {
                     Files.write(directory.resolve(container.id()), new byte[0]);
@@ -91,6 +97,7 @@ final class BackupPauses {
     private synchronized void release(List<String> ids) {
         for (String id : ids) {
             if (users.computeIfPresent(id, (_, count) -> count == 1 ? null : count - 1) == null) {
+                sinceNanos.remove(id);
                 uninterruptibly(() -> unpause(id));
             }
         }

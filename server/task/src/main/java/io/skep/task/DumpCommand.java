@@ -15,6 +15,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
 
 /** Runs a service's dump command in one of its containers, and keeps the end of its standard error. */
 final class DumpCommand implements ProcessOutput.Listener {
@@ -24,18 +25,21 @@ final class DumpCommand implements ProcessOutput.Listener {
     private final StringBuilder errors = new StringBuilder();
     private final CountDownLatch ended = new CountDownLatch(1);
 
+    private int failedStageCode;
+
     private DumpCommand() {}
 
     /**
      * Runs a command with the container's shell and user.
      *
-     * @throws IOException unless it exits with 0
+     * @return the end of its standard error
+     * @throws IOException unless it exits with 0, as must the stages of a pipeline that writes a file
      */
-    static void run(Execs execs, Container container, String command) throws IOException, InterruptedException {
+    static String run(Execs execs, Container container, String command) throws IOException, InterruptedException {
         Exec exec = execs.create(
                 container,
                 ExecConfig.newBuilder()
-                        .addAllCmd(List.of("/bin/sh", "-c", command))
+                        .addAllCmd(List.of("/bin/sh", "-c", DumpPipelines.watched(command)))
                         .setAttachStderr(true)
                         .build());
         DumpCommand output = new DumpCommand();
@@ -45,10 +49,12 @@ final class DumpCommand implements ProcessOutput.Listener {
         try {
             exec.start(0, 0);
             int code = exec.exit().get(TIMEOUT_HOURS, TimeUnit.HOURS);
-            if (code != 0) {
-                var _ = output.ended.await(1, TimeUnit.SECONDS);
-                throw new IOException(DumpFailure.exited(name, code, output.errorText()));
+            var _ = output.ended.await(1, TimeUnit.SECONDS);
+            int failure = code != 0 ? code : output.failedStageCode();
+            if (failure != 0) {
+                throw new IOException(DumpFailure.exited(name, failure, output.errorText()));
             }
+            return output.errorText();
         } catch (TimeoutException e) {
             throw new IOException(subject + " did not finish within " + TIMEOUT_HOURS + " hours", e);
         } catch (ExecutionException e) {
@@ -69,6 +75,10 @@ final class DumpCommand implements ProcessOutput.Listener {
         children.forEach(ProcessHandle::destroy);
     }
 
+    private synchronized int failedStageCode() {
+        return failedStageCode;
+    }
+
     private synchronized String errorText() {
         return errors.toString().strip().replaceAll("\\s+", " ");
     }
@@ -77,6 +87,11 @@ final class DumpCommand implements ProcessOutput.Listener {
     public synchronized void bytes(OutputStreamKind stream, byte[] bytes, int length) {
         if (stream == OutputStreamKind.STDERR) {
             errors.append(new String(bytes, 0, length, StandardCharsets.UTF_8));
+            Matcher failure = DumpPipelines.FAILURE.matcher(errors.toString());
+            if (failure.find()) {
+                failedStageCode = Integer.parseInt(failure.group(1));
+                errors.replace(0, errors.length(), failure.replaceAll(""));
+            }
             errors.delete(0, Math.max(0, errors.length() - ERROR_CHARS_MAX));
         }
     }

@@ -36,6 +36,7 @@ import io.skep.wire.Secret;
 import io.skep.wire.Task;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -381,8 +382,9 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         return sharedVolumes;
     }
 
-    boolean isPausedForBackup(Container container) {
-        return backupPauses.holds(container);
+    @Nullable
+    Duration backupPause(Container container) {
+        return backupPauses.heldFor(container);
     }
 
     TaskImages images() {

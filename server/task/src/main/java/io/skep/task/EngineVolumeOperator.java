@@ -180,9 +180,8 @@ final class EngineVolumeOperator implements VolumeOperator {
     private static VolumeReport run(VolumeOperation operation, VolumeWorker worker) throws InterruptedException {
         try {
             worker.run();
-            return VolumeReport.newBuilder()
+            return worker.result()
                     .setState(VolumeReport.State.SUCCEEDED)
-                    .setSnapshot(worker.snapshot())
                     .addAllSetAside(worker.setAside())
                     .addAllUnrestoredVolumes(worker.unrestoredVolumes())
                     .build();

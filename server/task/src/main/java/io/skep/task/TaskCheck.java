@@ -20,6 +20,7 @@ import io.skep.wire.PortConfig;
 import io.skep.wire.Task;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -36,6 +37,7 @@ import org.slf4j.LoggerFactory;
 final class TaskCheck {
     private static final Logger LOG = LoggerFactory.getLogger(TaskCheck.class);
 
+    private static final Duration QUIET_PAUSE = Duration.ofSeconds(20);
     private static final String CONTAINER_MODE = "container:";
     private static final String NET_CHECK = "to list all differences, run on its node:\nskep net check";
 
@@ -53,16 +55,27 @@ final class TaskCheck {
         this.udpPorts = udpPorts;
     }
 
-    /** Returns null while Skep itself interrupts the task: for a backup, a restart or the host's shutdown. */
+    /**
+     * Returns null while Skep itself interrupts the task: briefly for a backup, for a restart or the host's shutdown.
+     */
     @Nullable
     Result run(Task task) throws IOException, InterruptedException {
         ContainerRecord record = container.record();
         ContainerUsage usage = container.usage();
+        Duration pause = executor.backupPause(container);
         if (usage == null
                 || container.isCleaningUp()
                 || executor.containers().isShuttingDown()
-                || executor.isPausedForBackup(container)) {
+                || (pause != null && pause.compareTo(QUIET_PAUSE) < 0)) {
             return null;
+        }
+        if (pause != null) {
+            return new Result(
+                    null,
+                    List.of(step(
+                            Step.PROCESS,
+                            "is paused for a backup whose final pass is slow",
+                            "wait, or end the backup; a dump command avoids the pause\nskep backup cancel")));
         }
         List<BrokenStep> broken = new ArrayList<>();
         reconcileEndpoints(task, broken);

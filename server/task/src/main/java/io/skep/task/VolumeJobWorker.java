@@ -6,12 +6,14 @@ import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticException;
 import io.skep.backup.restic.ResticLocation;
+import io.skep.wire.BackupVerdict;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the backup or restore of a volume: opens the repository, and has the leader stop the tasks when asked to. */
 final class VolumeJobWorker implements VolumeWorker {
@@ -27,6 +29,11 @@ final class VolumeJobWorker implements VolumeWorker {
         /** Returns the ID of the snapshot that it created or restored. */
         String run(VolumeOperation operation, Restic restic, TaskStopper tasks)
                 throws IOException, TaskFailure, InterruptedException;
+
+        /** Returns the verdict on the snapshot that it created. */
+        default @Nullable BackupVerdict verdict() {
+            return null;
+        }
     }
 
     /** Stops the volume's tasks on all nodes, until the job has ended. */
@@ -91,7 +98,9 @@ final class VolumeJobWorker implements VolumeWorker {
     }
 
     @Override
-    public String snapshot() {
-        return snapshot;
+    public VolumeReport.Builder result() {
+        VolumeReport.Builder result = VolumeReport.newBuilder().setSnapshot(snapshot);
+        BackupVerdict verdict = job.verdict();
+        return verdict == null ? result : result.setBackupVerdict(verdict);
     }
 }

@@ -1,11 +1,18 @@
 package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
+import io.skep.backup.content.BackupJudge;
+import io.skep.backup.content.ContentCounter;
+import io.skep.backup.content.DumpRun;
+import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.backup.restic.SnapshotFacts;
+import io.skep.control.model.DumpFailure;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
+import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.IdleTree;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.MountPoint;
@@ -14,6 +21,7 @@ import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.DiskSync;
 import io.skep.linux.MemoryTurns;
+import io.skep.wire.BackupVerdict;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeJobOrder;
@@ -30,6 +38,7 @@ import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,6 +59,8 @@ import org.slf4j.LoggerFactory;
 final class VolumeSaver implements VolumeJobWorker.Job {
     private static final String SERVICE_LABEL = "com.docker.swarm.service.id";
     private static final Duration TIMESTAMP_MARGIN = Duration.ofSeconds(2);
+    private static final String EXCLUDE = "--exclude=" + ContentCounter.UPDATE_COPIES + "*";
+    private static final Duration STALL_LIMIT = Duration.ofSeconds(40);
     private static final int FINAL_PASSES_MAX = 3;
     private static final Logger LOG = LoggerFactory.getLogger(VolumeSaver.class);
 
@@ -62,6 +73,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     private final TaskVolumes claims;
     private final BackupPauses pauses;
     private final Lock uploads;
+    private @Nullable BackupVerdict verdict;
 
     VolumeSaver(
             Supplier<Containers> containers,
@@ -84,48 +96,117 @@ final class VolumeSaver implements VolumeJobWorker.Job {
         VolumeJobOrder order = operation.getJob();
         VolumeClaim claim = operation.getVolumes(0);
         Path data = requireData(claim);
+        Instant start = Instant.now();
+        List<String> commands = new ArrayList<>();
         for (VolumeJob.Dump dump : order.getJob().getDumpsList()) {
-            dump(claim, dump);
+            if (dump(claim, data, dump)) {
+                commands.add(dump.getCommand());
+            }
         }
+        DumpRun dumps = commands.isEmpty() ? null : new DumpRun(String.join("\n", commands), start, Instant.now());
         uploads.lockInterruptibly();
         // One turn for all passes, so that paused or stopped tasks never wait for one.
         try (var _ = MemoryTurns.HOST.take(Restic.TRANSFER_TIMEOUT)) {
-            return upload(order, claim, data, restic, tasks);
+            // The disk may have gone during the dump or the wait.
+            HostPathCheck.require(claim);
+            List<ResticSnapshot> existing = restic.snapshots();
+            String tag = ResticSnapshot.volumeTag(claim.getName());
+            long generation = order.getDataGeneration() > 0 ? order.getDataGeneration() : claim.getGeneration();
+            String tags =
+                    Restic.asLatest(tag + "," + ResticSnapshot.generationTag(claim.getUid(), generation), existing);
+            SnapshotSeries series = new SnapshotSeries(
+                    SnapshotSeries.select(existing, order.getClusterId(), tag),
+                    claim.getUid(),
+                    order.getJob().getReview());
+            BackupJudge judge = new BackupJudge(
+                    restic,
+                    series,
+                    order.getJob().getOrigin(),
+                    dumps,
+                    commands.size() < order.getJob().getDumpsCount());
+            Judged saved = upload(order, claim, data, restic, tasks, judge, tags);
+            // Stopped tasks change nothing, and must not wait for another count.
+            if (order.getJob().getMode() != VolumeJob.Mode.STOP) {
+                saved = confirm(saved, data, restic, judge, tags);
+            }
+            verdict = judge.verdict(saved.facts());
+            return saved.snapshot();
         } finally {
             uploads.unlock();
         }
     }
 
-    private String upload(
-            VolumeJobOrder order, VolumeClaim claim, Path data, Restic restic, VolumeJobWorker.TaskStopper tasks)
+    @Override
+    public @Nullable BackupVerdict verdict() {
+        return verdict;
+    }
+
+    private record Judged(String snapshot, SnapshotFacts facts) {}
+
+    /** Corrects the tags, which restic needs in advance, if data has vanished or returned during the upload. */
+    private static Judged confirm(Judged saved, Path data, Restic restic, BackupJudge judge, String tags)
             throws IOException, InterruptedException {
-        String name = claim.getName();
-        long generation = order.getDataGeneration() > 0 ? order.getDataGeneration() : claim.getGeneration();
-        String tags = restic.asLatest(
-                ResticSnapshot.volumeTag(name) + "," + ResticSnapshot.generationTag(claim.getUid(), generation));
+        restic.setStallLimit(null);
+        if (judge.judge(data).isSuspect() == saved.facts().isSuspect()) {
+            return saved;
+        }
+        SnapshotFacts facts = judge.judge(restic, saved.snapshot());
+        if (facts.isSuspect() == saved.facts().isSuspect()) {
+            return saved;
+        }
+        Optional<String> tagged = restic.retag(saved.snapshot(), tags + "," + facts.tags());
+        if (tagged.isEmpty()) {
+            restic.forget(List.of(saved.snapshot()));
+            throw new IOException("most of the data changed during the backup, and the repository was locked");
+        }
+        return new Judged(tagged.get(), facts);
+    }
+
+    private Judged upload(
+            VolumeJobOrder order,
+            VolumeClaim claim,
+            Path data,
+            Restic restic,
+            VolumeJobWorker.TaskStopper tasks,
+            BackupJudge judge,
+            String identity)
+            throws IOException, InterruptedException {
         VolumeJob.Mode mode = order.getJob().getMode();
         if (mode == VolumeJob.Mode.LIVE) {
-            return restic.backUp(data, order.getClusterId(), tags, Restic.TRANSFER_TIMEOUT)
-                    .snapshot();
+            SnapshotFacts facts = judge.judge(data);
+            return new Judged(
+                    restic.backUp(
+                                    data,
+                                    order.getClusterId(),
+                                    identity + "," + facts.tags(),
+                                    Restic.TRANSFER_TIMEOUT,
+                                    EXCLUDE)
+                            .snapshot(),
+                    facts);
         }
         Instant start = Instant.now();
         sync(data);
         try (IdleTree idle = observe(data, start)) {
             Restic.Saved first =
-                    restic.backUp(data, order.getClusterId(), ResticSnapshot.PARTIAL, Restic.TRANSFER_TIMEOUT);
+                    restic.backUp(data, order.getClusterId(), ResticSnapshot.PARTIAL, Restic.TRANSFER_TIMEOUT, EXCLUDE);
+            SnapshotFacts facts = judge.judge(data);
+            String tags = identity + "," + facts.tags();
+            restic.setStallLimit(STALL_LIMIT);
             if (mode == VolumeJob.Mode.STOP) {
                 tasks.stop();
             }
             if (first.complete() && idle != null && idle.files() >= MANY_FILES && idle.isUnchanged()) {
                 Optional<String> tagged = restic.retag(first.snapshot(), tags);
                 if (tagged.isPresent()) {
-                    return tagged.get();
+                    return new Judged(tagged.get(), facts);
                 }
             }
-            return finish(order, claim, restic, left -> {
+            String snapshot = finish(order, claim, restic, left -> {
                 markChangedFiles(data, start.minus(TIMESTAMP_MARGIN));
-                return restic.backUp(data, order.getClusterId(), tags, left.get(), "--parent", first.snapshot());
+                return restic.backUp(
+                        data, order.getClusterId(), tags, left.get(), EXCLUDE, "--parent", first.snapshot());
             });
+            return new Judged(snapshot, facts);
         }
     }
 
@@ -188,7 +269,8 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     }
 
     /** An empty or outdated directory must not become the newest backup. */
-    private Path requireData(VolumeClaim claim) throws IOException, TaskFailure {
+    private Path requireData(VolumeClaim claim) throws IOException, TaskFailure, InterruptedException {
+        HostPathCheck.require(claim);
         if (!claim.getHostPath().isEmpty()) {
             Path source = BoundPath.of(claim.getHostPath()).real();
             if (!Files.isDirectory(source) && !Files.isRegularFile(source)) {
@@ -211,13 +293,22 @@ final class VolumeSaver implements VolumeJobWorker.Job {
         return data;
     }
 
-    private void dump(VolumeClaim claim, VolumeJob.Dump dump) throws IOException, InterruptedException {
+    /** Returns false if the service has no container in which the command could run. */
+    private boolean dump(VolumeClaim claim, Path data, VolumeJob.Dump dump) throws IOException, InterruptedException {
         for (Container container : running(claim)) {
             if (dump.getServiceId().equals(container.record().getConfig().getLabelsOrDefault(SERVICE_LABEL, ""))) {
-                DumpCommand.run(execs.get(), container, dump.getCommand());
-                return;
+                Instant start = Instant.now();
+                String errors = DumpCommand.run(execs.get(), container, dump.getCommand());
+                // A script hides the exit codes of its own pipelines.
+                if (!errors.isEmpty()
+                        && ContentCounter.wroteEmptyDump(data, new DumpRun(dump.getCommand(), start, Instant.now()))) {
+                    throw new IOException("the dump is empty, although "
+                            + DumpFailure.exited(VolumeUsers.name(container.record()), 0, errors));
+                }
+                return true;
             }
         }
+        return false;
     }
 
     private List<Container> writers(VolumeClaim claim) throws IOException {

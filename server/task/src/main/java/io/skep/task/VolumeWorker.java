@@ -2,6 +2,7 @@ package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
 import java.io.IOException;
 import java.util.List;
 
@@ -13,9 +14,9 @@ interface VolumeWorker extends AutoCloseable {
     /** Receives a new version of the operation, on another thread. Must not block. */
     default void update(VolumeOperation operation) {}
 
-    /** Returns the backup snapshot of an operation that has succeeded, if it has one. */
-    default String snapshot() {
-        return "";
+    /** Returns the operation's own fields for the report of its success. */
+    default VolumeReport.Builder result() {
+        return VolumeReport.newBuilder();
     }
 
     /** Returns the volumes that a restore has left as they were. */

@@ -51,13 +51,19 @@ public record BackupOverview(
      * @param error why the last attempt failed
      * @param overdue whether it has missed its schedule
      * @param running whether it is running
+     * @param suspicion why the latest backup of a volume is suspect, such as {@code is empty}
+     * @param noFiles whether that backup has no files
+     * @param oldDump whether its dump command did not run, because the service was stopped
      */
     public record Step(
             String name,
             @Nullable Instant lastSuccess,
             @OmitEmpty String error,
             boolean overdue,
-            boolean running) {}
+            boolean running,
+            @OmitEmpty String suspicion,
+            @OmitEmpty boolean noFiles,
+            @OmitEmpty boolean oldDump) {}
 
     /**
      * The protection of one mount.

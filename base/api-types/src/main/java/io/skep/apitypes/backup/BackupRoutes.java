@@ -26,6 +26,12 @@ public final class BackupRoutes {
     public static final ApiRoute<None, BackupCancellation, None> CANCEL =
             ApiRoute.of("POST", "/skep/backup/cancel").takes(BackupCancellation.class);
 
+    /** Accepts that a volume's latest backup is empty or has shrunk, so that earlier ones expire as usual. */
+    public static final ApiRoute<None, BackupAcceptance.Request, BackupAcceptance> ACCEPT = ApiRoute.of(
+                    "POST", "/skep/backup/accept")
+            .takes(BackupAcceptance.Request.class)
+            .returns(BackupAcceptance.class);
+
     /** Verifies the repository. Responds with 500 if the check fails. */
     public static final ApiRoute<None, None, BackupCheckReport> CHECK =
             ApiRoute.of("POST", "/skep/backup/check").returns(BackupCheckReport.class);

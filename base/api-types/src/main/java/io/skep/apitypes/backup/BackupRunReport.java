@@ -7,7 +7,7 @@ import java.util.List;
  * The result of a backup run.
  *
  * @param steps the steps that ran
- * @param warnings about unprotected mounts, after a complete run
+ * @param warnings about the content of the backups and, after a complete run, about unprotected mounts
  */
 public record BackupRunReport(List<Step> steps, List<String> warnings) {
     /**

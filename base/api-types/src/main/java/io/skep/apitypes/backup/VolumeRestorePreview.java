@@ -13,6 +13,8 @@ public record VolumeRestorePreview(boolean hasCopy, List<String> warnings) {
      * The target of a restore.
      *
      * @param node a node's name or ID; by default, the volume's owner
+     * @param at a time in RFC 3339 format, or {@code latest}; adds the warnings about that backup
+     * @param cluster the ID of the cluster that made the backup; by default, this one
      */
-    public record Query(String node) {}
+    public record Query(String node, String at, String cluster) {}
 }

@@ -12,7 +12,7 @@ import java.util.List;
  * @param tag its content, such as {@code state}, {@code registry}, {@code files} or {@code volume=NAME}
  * @param generation for a volume, the generation of its data, if known
  * @param node the node that has the restored data
- * @param warnings about that node
+ * @param warnings about the snapshot and that node
  */
 public record VolumeRestoreReport(
         String snapshot,

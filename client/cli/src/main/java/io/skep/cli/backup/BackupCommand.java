@@ -48,6 +48,7 @@ public final class BackupCommand implements Runnable {
                 .addSubcommand(new BackupConfigureCommand(terminal))
                 .addSubcommand(new BackupRunCommand(terminal))
                 .addSubcommand(new BackupCancelCommand(terminal))
+                .addSubcommand(new BackupAcceptCommand(terminal))
                 .addSubcommand(new BackupCheckCommand(terminal))
                 .addSubcommand(new BackupStatusCommand(terminal))
                 .addSubcommand(new RestoreCommand(terminal));
@@ -178,7 +179,10 @@ public final class BackupCommand implements Runnable {
                 terminal.out()
                         .println(Times.format(each.time()) + "  " + printable(each.snapshot()) + "  "
                                 + printable(each.tag()).replaceFirst("=", " ")
-                                + (each.generation().isEmpty() ? "" : ", generation " + printable(each.generation())));
+                                + (each.generation().isEmpty() ? "" : ", generation " + printable(each.generation()))
+                                + (each.notes().isEmpty()
+                                        ? ""
+                                        : " (" + printable(String.join("; ", each.notes())) + ")"));
             }
         }
     }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
         name = "status",
         description = {
             "Show the repository, the schedule, the latest results, and which mounts are backed up.",
-            "Exits with 1 if a backup failed or is overdue."
+            "Exits with 1 if a backup failed, is overdue or is suspect."
         },
         footer = "skep backup status",
         mixinStandardHelpOptions = true)
@@ -49,7 +49,10 @@ final class BackupStatusCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         JsonView json = daemon.api().json(BackupRoutes.STATUS.at());
         BackupOverview status = BackupRoutes.STATUS.response().read(json);
-        int code = status.steps().stream().noneMatch(step -> !step.error().isEmpty() || step.overdue())
+        int code = status.steps().stream()
+                        .noneMatch(step -> !step.error().isEmpty()
+                                || step.overdue()
+                                || !step.suspicion().isEmpty())
                 ? CommandLine.ExitCode.OK
                 : CommandLine.ExitCode.SOFTWARE;
         if (format.isJson()) {
@@ -70,7 +73,8 @@ final class BackupStatusCommand implements Callable<Integer> {
             boolean succeeded = step.lastSuccess() != null;
             String problem =
                     !step.error().isEmpty() ? "failed: " + printable(step.error()) : step.overdue() ? "overdue" : "";
-            String state = step.running() ? "running" : !problem.isEmpty() ? problem : succeeded ? "ok" : "waiting";
+            String state =
+                    step.running() ? "running" : !problem.isEmpty() ? problem : succeeded ? verdict(step) : "waiting";
             terminal.out()
                     .println(row.formatted(printable(step.name()), succeeded ? step.lastSuccess() : "never", state));
         }
@@ -81,6 +85,15 @@ final class BackupStatusCommand implements Callable<Integer> {
             ResponseText.printWarnings(terminal, status.warnings());
         }
         return code;
+    }
+
+    private static String verdict(BackupOverview.Step step) {
+        if (!step.suspicion().isEmpty()) {
+            return "suspect: it " + printable(step.suspicion()) + "; see skep status";
+        }
+        return step.noFiles()
+                ? "ok, but it has no files"
+                : step.oldDump() ? "ok, but its dump is older: the service was stopped" : "ok";
     }
 
     private void printMounts(List<BackupOverview.Mount> mounts) {

@@ -206,7 +206,7 @@ final class LostNodeRestore {
             VolumeRestorePreview preview = daemon.api()
                     .call(BackupRoutes.PREVIEW_VOLUME_RESTORE
                             .at(name)
-                            .withQuery(new VolumeRestorePreview.Query(node.id())));
+                            .withQuery(new VolumeRestorePreview.Query(node.id(), "", "")));
             if (preview.hasCopy()) {
                 throw new IOException("node " + node.name()
                         + " has a copy, which may be newer than the backup; use it with \"skep volume adopt " + name

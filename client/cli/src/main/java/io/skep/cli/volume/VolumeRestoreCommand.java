@@ -38,7 +38,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(paramLabel = "NAME", description = "Volume name")
+    @Parameters(paramLabel = "NAME", description = "Volume name or host path")
     private String name = "";
 
     @Option(
@@ -52,7 +52,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
             names = "--path",
             paramLabel = "PATH",
             description =
-                    "Restore only this file or directory, keep the present one as PATH.replaced-TIME, and restart nothing. Not for the files of a database")
+                    "Restore only this file or directory, keep the present one outside the volume, and restart nothing. Not for the files of a database")
     private @Nullable String path;
 
     @Option(names = "--to", paramLabel = "NODE", description = "Node that gets the volume (default: its owner)")
@@ -70,11 +70,12 @@ final class VolumeRestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        name = VolumeNames.resolve(daemon.api(), name);
         if (path != null) {
             restorePath(path);
             return CommandLine.ExitCode.OK;
         }
-        warnAboutTarget();
+        List<String> shown = warnInAdvance();
         VolumeRestoreReport.Request request = new VolumeRestoreReport.Request(
                 node, at.equals(VolumeFileOptions.BackupTime.LATEST) ? "" : at, cluster);
         VolumeRestoreReport response = daemon.api()
@@ -84,6 +85,11 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         terminal.out()
                 .println("Restored volume " + name + " on node " + printable(response.node()) + " from "
                         + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
+        ResponseText.printWarnings(
+                terminal,
+                response.warnings().stream()
+                        .filter(warning -> !shown.contains(warning))
+                        .toList());
         VolumeTasks.awaitOrWarn(terminal, daemon, List.of(name));
         return CommandLine.ExitCode.OK;
     }
@@ -99,25 +105,31 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         terminal.out()
                 .println("Restored " + file + " in volume " + name + " from "
                         + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
-        if (!response.replaced().isEmpty()) {
+        String former = !response.keptVolume().isEmpty()
+                ? "in volume " + response.keptVolume()
+                : !response.keptHostPath().isEmpty()
+                        ? response.keptHostPath() + " on node " + response.node()
+                        : response.replaced();
+        if (!former.isEmpty()) {
             terminal.out()
-                    .println("The former version is " + response.replaced()
+                    .println("The former version is " + printable(former)
                             + "; a process that has it open uses it until it restarts.");
         }
+        ResponseText.printWarnings(terminal, response.warnings());
     }
 
-    private void warnAboutTarget() throws IOException {
-        if (node.isEmpty()) {
-            return;
-        }
+    private List<String> warnInAdvance() throws IOException {
         var preview = BackupRoutes.PREVIEW_VOLUME_RESTORE
                 .at(VolumeCommand.checkedName(name))
-                .withQuery(new VolumeRestorePreview.Query(node));
+                .withQuery(new VolumeRestorePreview.Query(node, at, cluster));
         try {
-            ResponseText.printWarnings(terminal, daemon.api().call(preview).warnings());
+            List<String> warnings = daemon.api().call(preview).warnings();
+            ResponseText.printWarnings(terminal, warnings);
             terminal.err().flush();
+            return warnings;
         } catch (IOException _) {
             // Skep 0.2 has no preview, and the restore itself reports any other cause.
+            return List.of();
         }
     }
 }

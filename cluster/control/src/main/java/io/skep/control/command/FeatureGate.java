@@ -247,6 +247,9 @@ public final class FeatureGate {
     }
 
     private static @Nullable Feature of(UpdateBackups change) {
+        if (change.hasAccept()) {
+            return new Feature("skep backup accept", FeatureLevel.DATA_ACTIVITIES);
+        }
         if (change.hasCancel()) {
             return new Feature("skep backup cancel", FeatureLevel.APPLICATIONS);
         }

@@ -182,7 +182,10 @@ public final class ClusterStatus {
             }
         }
         if (node.getStatus().getState() == NodeStatus.State.DOWN) {
-            String quoted = ShellWords.quote(name);
+            boolean hasNamesake = state.nodes().values().stream()
+                    .anyMatch(other -> !other.getId().equals(node.getId())
+                            && DisplayFormat.name(other).equals(name));
+            String quoted = ShellWords.quote(hasNamesake ? node.getId() : name);
             hints.add(new Hint(
                     "if it is gone for good, remove it",
                     (manager ? "skep node demote " + quoted + "\n" : "") + "skep node rm " + quoted));

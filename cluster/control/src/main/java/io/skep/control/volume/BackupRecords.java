@@ -66,7 +66,8 @@ public final class BackupRecords {
         VolumeRecord.Builder next = volume.toBuilder();
         if (volume.getJob().getRestore()) {
             next.getBackupReviewBuilder().setRestoredSnapshot(volume.getJob().getSnapshot());
-            return verdict(volume).getSuspicion().isEmpty() ? next.build() : due(next.build(), now);
+            // No backup is due: its dump command would overwrite the dump that the owner has yet to load.
+            return next.build();
         }
         if (report.hasBackupVerdict()) {
             String suspicion = report.getBackupVerdict().getSuspicion();

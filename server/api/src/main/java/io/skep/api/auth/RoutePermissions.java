@@ -204,6 +204,7 @@ public final class RoutePermissions {
                 "GET /skep/backup",
                 "POST /skep/backup",
                 "POST /skep/backup/run",
+                "POST /skep/backup/accept",
                 "POST /skep/backup/cancel",
                 "POST /skep/backup/check",
                 "GET /skep/backup/snapshots",

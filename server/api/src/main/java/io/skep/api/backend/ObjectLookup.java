@@ -54,6 +54,15 @@ public final class ObjectLookup {
         return ready.size() == 1 && state.nodes().get(input) == null ? ready.getFirst() : find(state, Kind.NODE, input);
     }
 
+    /** Finds a node to remove. Of several with one name, that is the only one that is down. */
+    public static Node findLostNode(ClusterState state, String input) {
+        List<Node> down = list(
+                state,
+                Kind.NODE,
+                node -> nodeName(node).equals(input) && node.getStatus().getState() == NodeStatus.State.DOWN);
+        return down.size() == 1 && state.nodes().get(input) == null ? down.getFirst() : find(state, Kind.NODE, input);
+    }
+
     /** Whether the input is the full id or the name of an object; that wins over any id prefix. */
     public static <T extends Message> boolean isExact(ClusterState state, Kind<T> kind, String input) {
         return state.table(kind).get(input) != null

@@ -1,7 +1,9 @@
 package io.skep.api.backup;
 
+import io.skep.api.backend.ActivityTurns;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.run.BackupCluster;
+import io.skep.control.activity.Activity;
 import io.skep.engine.Engine;
 import io.skep.image.RegistryStore;
 import io.skep.manager.ClusterAccess;
@@ -54,6 +56,12 @@ public final class ManagerBackupCluster implements BackupCluster {
                         .setRequestId(UUID.randomUUID().toString())
                         .setUpdateBackups(change)
                         .build())
+                .getId();
+    }
+
+    @Override
+    public String executeInTurn(Activity request, UpdateBackups.Builder change) throws InterruptedException {
+        return ActivityTurns.execute(cluster, request, Command.newBuilder().setUpdateBackups(change))
                 .getId();
     }
 

@@ -10,6 +10,7 @@ import io.skep.api.json.SnapshotJson;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import io.skep.apitypes.backup.BackupAcceptance;
 import io.skep.apitypes.backup.BackupCheckReport;
 import io.skep.apitypes.backup.BackupConfiguration;
 import io.skep.apitypes.backup.BackupOverview;
@@ -30,8 +31,10 @@ import io.skep.backup.run.BackupRunner;
 import io.skep.backup.run.BackupStatus;
 import io.skep.backup.run.RepositoryCheck;
 import io.skep.backup.run.RepositorySetup;
+import io.skep.control.model.CommandException;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
+import io.skep.control.volume.BackupRecords;
 import io.skep.control.volume.RestoreTarget;
 import io.skep.engine.Engine;
 import io.skep.node.SwarmNode;
@@ -40,6 +43,7 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.BackupSettings;
+import io.skep.wire.BackupVerdict;
 import io.skep.wire.ClusterBackups;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
@@ -79,6 +83,12 @@ public final class RepositoryEndpoints {
         add(router, BackupRoutes.CONFIGURE, call -> configure(call.body()));
         add(router, BackupRoutes.RUN, call -> run(call.body().volumes()));
         add(router, BackupRoutes.CANCEL, call -> cancel(call.body().volume()));
+        add(
+                router,
+                BackupRoutes.ACCEPT,
+                call -> new BackupAcceptance(cluster()
+                        .execute(
+                                UpdateBackups.newBuilder().setAccept(call.body().volume()))));
         add(router, BackupRoutes.CHECK, _ -> check());
         add(router, BackupRoutes.SNAPSHOTS, _ -> listSnapshots());
         router.add(
@@ -172,14 +182,7 @@ public final class RepositoryEndpoints {
                 created,
                 Rehearsal.isActive(state),
                 inSeconds(status.nextRun()),
-                status.steps().stream()
-                        .map(step -> new BackupOverview.Step(
-                                step.name(),
-                                inSeconds(step.lastSuccess()),
-                                step.error(),
-                                step.overdue(),
-                                step.running()))
-                        .toList(),
+                status.steps().stream().map(step -> describe(state, step)).toList(),
                 mounts.stream().map(RepositoryEndpoints::describe).toList(),
                 backups.hasSettings()
                         ? Stream.concat(setupWarnings.stream(), warnings(mounts).stream())
@@ -200,6 +203,20 @@ public final class RepositoryEndpoints {
         return unprotected.isEmpty()
                 ? List.of()
                 : List.of("these mounts are not backed up: " + names(unprotected) + "; see \"skep backup status\"");
+    }
+
+    private static BackupOverview.Step describe(ClusterState state, BackupStatus.Step step) {
+        VolumeRecord volume = state.volumes().get(step.volume());
+        BackupVerdict verdict = volume == null ? BackupVerdict.getDefaultInstance() : BackupRecords.verdict(volume);
+        return new BackupOverview.Step(
+                step.name(),
+                inSeconds(step.lastSuccess()),
+                step.error(),
+                step.overdue(),
+                step.running(),
+                verdict.getSuspicion(),
+                verdict.getNoFiles(),
+                verdict.getOldDump());
     }
 
     private static BackupOverview.Mount describe(MountStatus mount) {
@@ -224,11 +241,15 @@ public final class RepositoryEndpoints {
         List<BackupRunner.Result> results = volumes.isEmpty()
                 ? run.run(BackupStatus.volumes(steps), BackupStatus.kinds(steps))
                 : run.run(volumes.stream().distinct().toList(), List.of());
+        List<String> warnings = new ArrayList<>(run.warnings());
+        if (volumes.isEmpty()) {
+            warnings.addAll(warnings(MountCoverage.of(cluster.localState())));
+        }
         return new BackupRunReport(
                 results.stream()
                         .map(result -> new BackupRunReport.Step(result.step(), result.snapshot(), result.error()))
                         .toList(),
-                volumes.isEmpty() ? warnings(MountCoverage.of(cluster.localState())) : List.of());
+                warnings);
     }
 
     private None cancel(String volume) {
@@ -254,7 +275,7 @@ public final class RepositoryEndpoints {
                 Lookups.requireCluster(cluster.read()).getBackups().hasSettings()
                         ? new BackupRunner(cluster, directories).snapshots()
                         : List.of();
-        return new BackupSnapshots(snapshots.stream().map(SnapshotJson::of).toList());
+        return SnapshotJson.list(cluster.localState(), snapshots);
     }
 
     /** Works on any node, because it precedes the restore of a cluster. */
@@ -321,17 +342,33 @@ public final class RepositoryEndpoints {
                 source.tag(),
                 source.generation(),
                 DisplayFormat.name(target),
-                RestoreTarget.warnings(state, name, target));
+                Stream.concat(
+                                runner.restoreWarnings(state, name, snapshot, target).stream(),
+                                RestoreTarget.warnings(state, name, target).stream())
+                        .toList());
     }
 
     private VolumeRestorePreview previewRestore(String name, VolumeRestorePreview.Query query)
-            throws InterruptedException {
+            throws IOException, InterruptedException {
         ClusterState state = cluster().read();
         Node target =
                 query.node().isEmpty() ? defaultTarget(state, name) : ObjectLookup.findReadyNode(state, query.node());
         VolumeRecord volume = state.volumes().get(name);
         boolean hasCopy = volume != null && new VolumeSurveyor(provider).hasCopy(target, volume);
-        return new VolumeRestorePreview(hasCopy, RestoreTarget.warnings(state, name, target));
+        List<String> warnings = new ArrayList<>(RestoreTarget.warnings(state, name, target));
+        if (!query.at().isEmpty()) {
+            BackupRunner runner = new BackupRunner(cluster(), directories);
+            try {
+                ResticSnapshot snapshot = runner.find(
+                        ResticSnapshot.volumeTag(name),
+                        query.cluster(),
+                        query.at().equals("latest") ? null : at(query.at()));
+                warnings.addAll(runner.restoreWarnings(state, name, snapshot, target));
+            } catch (CommandException _) {
+                // The restore reports a missing backup; the warnings about the node still apply.
+            }
+        }
+        return new VolumeRestorePreview(hasCopy, warnings);
     }
 
     private static Node defaultTarget(ClusterState state, String name) {

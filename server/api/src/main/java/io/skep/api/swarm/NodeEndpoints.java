@@ -83,7 +83,7 @@ public final class NodeEndpoints {
     }
 
     private Reply remove(Call call) {
-        Node node = ObjectLookup.find(clusterProvider.cluster().read(), Kind.NODE, call.path("id"));
+        Node node = ObjectLookup.findLostNode(clusterProvider.cluster().read(), call.path("id"));
         clusterProvider.execute(command -> command.setRemoveNode(
                 RemoveNodeRequest.newBuilder().setNodeId(node.getId()).setForce(call.flag("force"))));
         return Reply.empty(200);

@@ -54,6 +54,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -143,7 +144,7 @@ public final class VolumeFileEndpoints {
                                 .filter(each -> each.tag().equals(ResticSnapshot.volumeTag(name)))
                                 .toList()
                         : List.of();
-        return new BackupSnapshots(snapshots.stream().map(SnapshotJson::of).toList());
+        return SnapshotJson.list(clusterProvider.cluster().localState(), snapshots);
     }
 
     private ResticSnapshot snapshot(VolumeFileQuery file, String name) throws IOException, InterruptedException {
@@ -276,6 +277,11 @@ public final class VolumeFileEndpoints {
                     409, "volume " + name + " was moved or replaced during the restore; repeat the command");
         }
         BackupSnapshots.Snapshot source = SnapshotJson.of(snapshot);
+        List<String> warnings = new ArrayList<>(backups().restoreWarnings(state, name, snapshot, node));
+        if (!former.inside().isEmpty()) {
+            warnings.add("the app can still see and serve the former version, /" + former.inside() + ": "
+                    + former.error() + "; move or delete it with \"skep exec\"");
+        }
         return new RestoredVolumeFile(
                 source.snapshot(),
                 source.time(),
@@ -285,10 +291,7 @@ public final class VolumeFileEndpoints {
                 former.inside(),
                 former.volume(),
                 former.hostPath(),
-                former.inside().isEmpty()
-                        ? List.of()
-                        : List.of("the app can still see and serve the former version, /" + former.inside() + ": "
-                                + former.error() + "; move or delete it with \"skep exec\""));
+                warnings);
     }
 
     private FormerVersion replace(ClusterState state, Node node, String name, LocalFileQuery query)

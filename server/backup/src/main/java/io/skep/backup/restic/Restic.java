@@ -2,6 +2,7 @@ package io.skep.backup.restic;
 
 import io.skep.certs.PrivateFiles;
 import io.skep.common.JsonTree;
+import io.skep.common.JsonView;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.AvailableMemory;
 import io.skep.wire.BackupRepository;
@@ -15,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,10 +50,13 @@ public final class Restic implements AutoCloseable {
     private static final int INCOMPLETE_SNAPSHOT = 3;
     private static final Pattern SNAPSHOT_SAVED = Pattern.compile("snapshot ([0-9a-f]{8,64}) saved");
 
+    private static final Pattern PROGRESS = Pattern.compile("\\[[0-9:]+] .*?([0-9]+ files [0-9.]+ \\w+), total .*");
+
     private final BackupRepository repository;
     private final Path directory;
     private final List<String> options = new ArrayList<>();
     private final Map<String, String> environment = new HashMap<>();
+    private @Nullable Duration stallLimit;
 
     /**
      * The result of a backup.
@@ -133,6 +138,11 @@ public final class Restic implements AutoCloseable {
         return file;
     }
 
+    /** Makes later commands fail if they make no progress, or wait for a lock, for that long; null for no limit. */
+    public void setStallLimit(@Nullable Duration limit) {
+        stallLimit = limit;
+    }
+
     public void init() throws IOException, InterruptedException {
         run(OPEN_TIMEOUT, List.of("init"));
     }
@@ -176,7 +186,12 @@ public final class Restic implements AutoCloseable {
 
     /** Adds the tags that make a new snapshot the latest one. All tags are separated by commas. */
     public String asLatest(String tags) throws IOException, InterruptedException {
-        return tags + "," + SnapshotOrder.tagsAfter(snapshots());
+        return asLatest(tags, snapshots());
+    }
+
+    /** The same, for a caller that has listed all snapshots. */
+    public static String asLatest(String tags, List<ResticSnapshot> existing) {
+        return tags + "," + SnapshotOrder.tagsAfter(existing);
     }
 
     /**
@@ -210,7 +225,7 @@ public final class Restic implements AutoCloseable {
     private Saved save(ProcessBuilder command, Duration timeout) throws IOException, InterruptedException {
         return retryWhileLocked(timeout, left -> {
             ResticProcess process = process();
-            String snapshot = process.run(command, left, Restic::readSnapshotId);
+            String snapshot = process.run(command, left, in -> readSnapshotId(in, process));
             boolean complete = process.exitCode() == 0;
             if (!snapshot.isEmpty()
                     && (complete || (process.exitCode() == INCOMPLETE_SNAPSHOT && process.onlyVanishedFiles()))) {
@@ -225,7 +240,7 @@ public final class Restic implements AutoCloseable {
         });
     }
 
-    private static String readSnapshotId(InputStream in) throws IOException {
+    private static String readSnapshotId(InputStream in, ResticProcess process) throws IOException {
         String id = "";
         BufferedReader reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
@@ -233,6 +248,10 @@ public final class Restic implements AutoCloseable {
             Matcher saved = SNAPSHOT_SAVED.matcher(line);
             if (saved.matches()) {
                 id = saved.group(1);
+            }
+            Matcher progress = PROGRESS.matcher(line);
+            if (progress.matches()) {
+                process.setStatus(progress.group(1));
             }
         }
         return id;
@@ -256,6 +275,35 @@ public final class Restic implements AutoCloseable {
                 .filter(each -> each.get("original") instanceof String original && original.startsWith(snapshot))
                 .map(each -> String.valueOf(each.get("id")).substring(0, snapshot.length()))
                 .findAny();
+    }
+
+    /** Receives regular files. A path starts below the directory that was backed up, and is empty for a single file. */
+    public interface FileConsumer {
+        void accept(String path, long bytes, Instant modified);
+    }
+
+    /** Lists the regular files of a snapshot. */
+    public void listFiles(String snapshot, FileConsumer files) throws IOException, InterruptedException {
+        boolean found = executeOnce(TRANSFER_TIMEOUT, List.of("ls", "--json", "--no-lock", snapshot), in -> {
+            boolean any = false;
+            BufferedReader lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                JsonView node =
+                        line.startsWith("{") ? JsonView.read(line.getBytes(StandardCharsets.UTF_8)) : JsonView.EMPTY;
+                any |= node.has("path");
+                if (node.text("type").equals("file")) {
+                    files.accept(
+                            node.text("path").replaceFirst("/[^/]*/?", ""),
+                            node.number("size"),
+                            OffsetDateTime.parse(node.text("mtime")).toInstant());
+                }
+            }
+            return any;
+        });
+        if (!found) {
+            // restic 0.14 exits with 0 then.
+            throw new ResticException("failed to read snapshot " + snapshot + "; run \"skep backup check\"");
+        }
     }
 
     /** Returns the sum of the file sizes in a snapshot. */
@@ -388,7 +436,9 @@ public final class Restic implements AutoCloseable {
             try {
                 return attempt.run(timeout.minus(spent));
             } catch (ResticException e) {
-                if (!e.isLocked() || spent.compareTo(LOCK_TIMEOUT) > 0 || spent.compareTo(timeout.dividedBy(2)) > 0) {
+                if (!e.isLocked()
+                        || spent.compareTo(Objects.requireNonNullElse(stallLimit, LOCK_TIMEOUT)) > 0
+                        || spent.compareTo(timeout.dividedBy(2)) > 0) {
                     throw e;
                 }
             }
@@ -399,11 +449,14 @@ public final class Restic implements AutoCloseable {
     }
 
     private ResticProcess process() {
-        return new ResticProcess(
-                Stream.of(repository.getPassword(), repository.getS3SecretAccessKey(), repository.getS3AccessKeyId())
+        return new ResticProcess(Stream.of(
+                                repository.getPassword(),
+                                repository.getS3SecretAccessKey(),
+                                repository.getS3AccessKeyId())
                         // Redacting a very short secret would also garble unrelated text.
                         .filter(secret -> secret.length() >= 6)
-                        .toList());
+                        .toList())
+                .withStallLimit(stallLimit);
     }
 
     private ProcessBuilder command(List<String> arguments) {

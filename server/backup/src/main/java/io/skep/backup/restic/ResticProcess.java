@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** One run of restic. When {@link #run} returns or throws, the process and its children have ended. */
 final class ResticProcess {
@@ -20,6 +21,8 @@ final class ResticProcess {
 
     private final ResticErrors errors;
     private int exitCode;
+    private @Nullable Duration stallLimit;
+    private volatile String status = "";
 
     /** Reads restic's standard output to its end. */
     @FunctionalInterface
@@ -30,6 +33,17 @@ final class ResticProcess {
     /** @param secrets texts to remove from error messages */
     ResticProcess(List<String> secrets) {
         this.errors = new ResticErrors(secrets);
+    }
+
+    /** Makes the run fail if restic makes no progress for that long; null for no limit. */
+    ResticProcess withStallLimit(@Nullable Duration limit) {
+        stallLimit = limit;
+        return this;
+    }
+
+    /** Receives the counters of a progress line. */
+    void setStatus(String counters) {
+        status = counters;
     }
 
     <T> T run(ProcessBuilder command, Duration timeout, Output<T> output) throws IOException, InterruptedException {
@@ -56,7 +70,7 @@ final class ResticProcess {
                     .daemon()
                     .name("restic-errors")
                     .start(() -> readErrors(process.getErrorStream()));
-            T value = result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            T value = await(result, process, timeout);
             if (!process.waitFor(Duration.ofMinutes(1))) {
                 throw new TimeoutException();
             }
@@ -70,6 +84,27 @@ final class ResticProcess {
             throw new IOException("failed to read restic's output: " + e.getMessage(), e);
         } finally {
             end(process);
+        }
+    }
+
+    private <T> T await(FutureTask<T> result, Process process, Duration timeout)
+            throws ResticException, ExecutionException, TimeoutException, InterruptedException {
+        long start = System.nanoTime();
+        ResticProgress progress = new ResticProgress(process.toHandle(), () -> status);
+        while (true) {
+            long leftNanos = timeout.toNanos() - (System.nanoTime() - start);
+            if (stallLimit == null || leftNanos <= TimeUnit.SECONDS.toNanos(1)) {
+                return result.get(leftNanos, TimeUnit.NANOSECONDS);
+            }
+            try {
+                return result.get(1, TimeUnit.SECONDS);
+            } catch (TimeoutException _) {
+                if (progress.idleTime().compareTo(stallLimit) >= 0) {
+                    throw new ResticException("restic made no progress for " + stallLimit.toSeconds() + " s"
+                            + (errors.text().isEmpty() ? "" : " (" + errors.text() + ")")
+                            + "; check the repository and the connection to it");
+                }
+            }
         }
     }
 

@@ -16,7 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param afterEpochSecond the latest time among the unnumbered snapshots that existed before it
  */
 public record ResticSnapshot(
-        String id, Instant time, String clusterId, String tag, String generation, long number, long afterEpochSecond) {
+        String id,
+        Instant time,
+        String clusterId,
+        String tag,
+        String generation,
+        long number,
+        long afterEpochSecond,
+        SnapshotFacts facts) {
     public static final String STATE = "state";
     public static final String REGISTRY = "registry";
     public static final String FILES = "files";
@@ -38,7 +45,8 @@ public record ResticSnapshot(
                 tags.getFirst(),
                 value(tags, GENERATION),
                 number(tags, SnapshotOrder.NUMBER),
-                number(tags, SnapshotOrder.AFTER));
+                number(tags, SnapshotOrder.AFTER),
+                SnapshotFacts.parse(tags));
     }
 
     private static String value(List<String> tags, String prefix) {
@@ -60,6 +68,11 @@ public record ResticSnapshot(
 
     public static String volumeTag(String name) {
         return "volume=" + name;
+    }
+
+    /** Whether a short or full ID, which may be empty, names this snapshot. */
+    public boolean hasId(String other) {
+        return !other.isEmpty() && id.startsWith(other);
     }
 
     public String shortId() {

@@ -1,6 +1,7 @@
 package io.skep.backup.run;
 
 import io.skep.backup.file.StateBackup;
+import io.skep.control.activity.Activity;
 import io.skep.store.ClusterState;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.UpdateBackups;
@@ -23,6 +24,9 @@ public interface BackupCluster {
 
     /** Runs a command, and returns the ID in its result. */
     String execute(UpdateBackups.Builder change);
+
+    /** The same for a request of the owner, which queues while the data is busy. */
+    String executeInTurn(Activity request, UpdateBackups.Builder change) throws InterruptedException;
 
     /** Returns a backup of a state that was read from this manager. */
     StateBackup backUp(ClusterState state);

@@ -1,19 +1,25 @@
 package io.skep.backup.run;
 
+import io.skep.apitypes.ErrorCode;
+import io.skep.backup.content.BackupWarnings;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.run.BackupRunner.Result;
+import io.skep.common.Times;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.ActivityConflict;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.VolumeJobs;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
+import io.skep.wire.BackupReview;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,22 +27,27 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run of backup steps on a manager: the volumes one at a time, then the registry, the shipped files and the state,
  * then retention and the check. A failed step does not stop later steps. A volume with a dump command, which may hang,
- * delays only retention and the check.
+ * delays only retention and the check. So does a busy volume in the owner's run; an automatic run marks it as due
+ * instead.
  */
 public final class BackupRun {
     private static final Duration DUMP_PATIENCE = Duration.ofSeconds(30);
     private static final Duration READ_PERIOD = Duration.ofSeconds(10);
+    private static final Duration YIELD_LIMIT = Duration.ofHours(1);
     private static final Set<String> LAST = Set.of(BackupStatus.RETENTION, BackupStatus.CHECK);
 
     private final BackupCluster cluster;
     private final BackupRunner runner;
     private final Duration dumpPatience;
     private final int cancellations;
+    private @Nullable InstantSource automatic;
     private final List<Result> results = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
     private final List<String> waiting = new ArrayList<>();
 
     /** The IDs of the unfinished jobs, by volume name. */
@@ -53,6 +64,12 @@ public final class BackupRun {
         this.cancellations = cancellations(cluster.read());
     }
 
+    /** Makes this run give way to the owner's work. */
+    BackupRun asAutomatic(InstantSource clock) {
+        automatic = clock;
+        return this;
+    }
+
     private static int cancellations(ClusterState state) {
         return Lookups.requireCluster(state).getBackups().getCancellations();
     }
@@ -64,6 +81,11 @@ public final class BackupRun {
     /** Whether volumes are still waiting or running and the run was not cancelled, as after reaching the time limit. */
     boolean isUnfinished() {
         return !(waiting.isEmpty() && started.isEmpty()) && !isCancelled(cluster.localState());
+    }
+
+    /** Returns the warnings about the content of the backups that have succeeded. */
+    public List<String> warnings() {
+        return List.copyOf(warnings);
     }
 
     /** Runs the steps until all have finished, or until "skep backup cancel". */
@@ -121,6 +143,14 @@ public final class BackupRun {
         // These steps share one cluster state, so the saved state matches the saved images and files.
         runHere(kinds.stream().filter(kind -> !LAST.contains(kind)).toList());
         while (isUnfinished() && System.nanoTime() - start < limit.toNanos()) {
+            if (automatic == null
+                    && started.isEmpty()
+                    && waiting.size() == 1
+                    && !sharesDump(cluster.localState(), waiting.getFirst())) {
+                // Queuing blocks this thread, so only the last volume does it.
+                start(waiting.removeFirst(), true);
+                continue;
+            }
             Map<String, String> jobs = Map.copyOf(started);
             List<String> deferred = List.copyOf(waiting);
             await(
@@ -151,17 +181,41 @@ public final class BackupRun {
     private void startVolumes() throws InterruptedException {
         for (String name : List.copyOf(waiting)) {
             requireNotCancelled();
-            if (!mustWait(cluster.localState(), name)) {
+            if (automatic != null && isBusy(cluster.localState(), name, automatic)) {
                 waiting.remove(name);
-                start(name);
+                var _ = cluster.execute(UpdateBackups.newBuilder().setDefer(name));
+            } else if (!mustWait(cluster.localState(), name)) {
+                waiting.remove(name);
+                start(name, false);
             }
         }
     }
 
-    /** During a safe update, a volume may have data that is about to be rolled back. */
-    private static boolean mustWait(ClusterState state, String name) {
+    private boolean mustWait(ClusterState state, String name) {
+        return (automatic == null && isBusy(state, name, null)) || sharesDump(state, name);
+    }
+
+    /** Whether an automatic backup could start now. */
+    static boolean isFree(ClusterState state, String name, InstantSource clock) {
+        return !isBusy(state, name, clock) && !sharesDump(state, name);
+    }
+
+    /** After an hour, an automatic backup counts as the owner's, so that a forgotten "skep run" cannot prevent it. */
+    private static boolean isBusy(ClusterState state, String name, @Nullable InstantSource automatic) {
         VolumeRecord volume = state.volumes().get(name);
-        return (volume != null && VolumeRecords.isReserved(volume)) || sharesDump(state, name);
+        if (volume == null || VolumeJobs.isBackingUp(volume)) {
+            return false;
+        }
+        BackupReview review = volume.getBackupReview();
+        boolean yields = automatic != null
+                && !(review.hasDueSince()
+                        && Duration.between(Times.of(review.getDueSince()), automatic.instant())
+                                        .abs()
+                                        .compareTo(YIELD_LIMIT)
+                                > 0);
+        ActivityConflict conflict = new Activities(state)
+                .conflict(VolumeJobs.backupRequest(state, name).asAutomatic(yields));
+        return conflict != null && (automatic != null || !conflict.isRefusal());
     }
 
     /** A second dump would overwrite the files of one that is being written or saved. */
@@ -177,15 +231,26 @@ public final class BackupRun {
                 && new BackupLabels(state).dumpServices(volume).stream().anyMatch(dumping::contains);
     }
 
-    private void start(String name) throws InterruptedException {
+    private void start(String name, boolean queue) throws InterruptedException {
         String id;
         try {
-            id = cluster.execute(UpdateBackups.newBuilder().setBackUpVolume(name));
+            UpdateBackups.Builder command = UpdateBackups.newBuilder().setBackUpVolume(name);
+            id = queue
+                    ? cluster.executeInTurn(VolumeJobs.backupRequest(cluster.localState(), name), command)
+                    : cluster.execute(command);
         } catch (CommandException e) {
             if (e.code() == Code.UNAVAILABLE) {
                 throw e;
             }
-            addResult(name, "", e.text());
+            if (e.errorCode() != ErrorCode.BUSY) {
+                addResult(name, "", e.text());
+            } else if (automatic != null) {
+                var _ = cluster.execute(UpdateBackups.newBuilder().setDefer(name));
+            } else {
+                // This manager had not seen the other operation yet.
+                var _ = cluster.read();
+                waiting.add(name);
+            }
             return;
         }
         started.put(name, id);
@@ -199,11 +264,16 @@ public final class BackupRun {
         ClusterState state = runner.await(condition, limit);
         new LinkedHashMap<>(started).forEach((name, id) -> {
             if (BackupRunner.hasEnded(state, name, id)) {
-                try {
-                    VolumeJob job = BackupRunner.job(state, name, id);
-                    addResult(name, job.getSnapshot(), job.getError());
-                } catch (CommandException e) {
-                    addResult(name, "", e.text());
+                // A restore that was waiting may have replaced the job already.
+                VolumeRecord volume = state.volumes().get(name);
+                String error = volume == null
+                        ? "volume " + name + " was removed"
+                        : volume.getJob().getId().equals(id) ? volume.getJob().getError() : volume.getBackupError();
+                if (volume != null && error.isEmpty()) {
+                    addResult(name, volume.getLastBackup().getSnapshot(), "");
+                    warnings.addAll(BackupWarnings.ofLatest(volume));
+                } else {
+                    addResult(name, "", error);
                 }
                 started.remove(name);
             }

@@ -1,5 +1,7 @@
 package io.skep.backup.run;
 
+import io.skep.backup.content.BackupWarnings;
+import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePassphrase;
@@ -7,10 +9,13 @@ import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.certs.PrivateFiles;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.DumpFailure;
 import io.skep.control.model.Lookups;
+import io.skep.control.volume.BackupRecords;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.linux.AtomicFiles;
 import io.skep.store.ClusterState;
@@ -21,6 +26,7 @@ import io.skep.wire.BackupOutcome;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterBackups;
+import io.skep.wire.Node;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
@@ -86,10 +92,21 @@ public final class BackupRunner {
 
     /** Restores a volume on a node, and returns the finished job. */
     public VolumeJob restoreVolume(String name, String nodeId, ResticSnapshot snapshot) throws InterruptedException {
+        VolumeRecord before = cluster.localState().volumes().get(name);
+        long generation = before == null ? 0 : before.getGeneration();
         UpdateBackups.Builder command = UpdateBackups.newBuilder();
         command.getRestoreVolumeBuilder().setVolume(name).setNodeId(nodeId).setSnapshot(snapshot.id());
-        String id = cluster.execute(command);
-        return job(await(state -> hasEnded(state, name, id), Duration.ofNanos(Long.MAX_VALUE)), name, id);
+        String id = cluster.executeInTurn(Activity.of(ActivityKind.RESTORE, name), command);
+        ClusterState state = await(each -> hasEnded(each, name, id), Duration.ofNanos(Long.MAX_VALUE));
+        VolumeRecord volume = state.volumes().get(name);
+        // A backup that was waiting may have replaced the job already.
+        if (volume != null
+                && !volume.getJob().getRestore()
+                && volume.getGeneration() > generation
+                && snapshot.hasId(volume.getBackupReview().getRestoredSnapshot())) {
+            return VolumeJob.newBuilder().setPhase(VolumeJob.Phase.SUCCEEDED).build();
+        }
+        return job(state, name, id);
     }
 
     /**
@@ -231,7 +248,8 @@ public final class BackupRunner {
         Map<Boolean, List<ResticSnapshot>> byPartial = restic.snapshots().stream()
                 .filter(each -> each.clusterId().equals(clusterId))
                 .collect(Collectors.partitioningBy(each -> each.tag().equals(ResticSnapshot.PARTIAL)));
-        List<ResticSnapshot> expired = Retention.expired(byPartial.getOrDefault(false, List.of()), settings);
+        List<ResticSnapshot> expired =
+                Retention.expired(byPartial.getOrDefault(false, List.of()), settings, cluster.localState());
         List<ResticSnapshot> removed = new ArrayList<>(expired);
         // A running backup needs its first pass.
         if (cluster.localState().volumes().values().stream().noneMatch(VolumeJobs::isActive)) {
@@ -292,6 +310,24 @@ public final class BackupRunner {
                         "the repository has no backup of " + what
                                 + (all.isEmpty() ? "" : " from " + notAfter + " or earlier")
                                 + "; see \"skep backup ls\""));
+    }
+
+    /** Returns what the owner should know when a volume's snapshot, or a file of it, is restored on a node. */
+    public List<String> restoreWarnings(ClusterState state, String name, ResticSnapshot snapshot, Node node)
+            throws InterruptedException {
+        SnapshotSeries series = SnapshotSeries.of(state, List.of(snapshot), snapshot);
+        if (!series.isSound(snapshot)) {
+            try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
+                series = SnapshotSeries.of(state, restic.snapshots(), snapshot);
+            } catch (IOException e) {
+                LOG.warn("backup: failed to find a sound snapshot of volume {}: {}", name, e.getMessage());
+            }
+        }
+        return BackupWarnings.ofRestore(
+                series,
+                snapshot,
+                BackupRecords.origin(
+                        state, VolumeRecord.newBuilder().setName(name).build(), node.getId()));
     }
 
     /** Formats the {@code --cluster} option that selects these snapshots, which are of one cluster and oldest first. */

@@ -7,17 +7,22 @@ import io.skep.common.LeaderRunner;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.common.Times;
+import io.skep.control.model.Rehearsal;
+import io.skep.store.ClusterState;
 import io.skep.wire.UpdateBackups;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Starts the scheduled backups on the leader, and raises their conditions there. A run is recorded when it is complete,
- * so a new leader repeats one that was interrupted. Failed steps are repeated every hour in between.
+ * so a new leader repeats one that was interrupted. Failed steps are repeated every hour in between. A volume that was
+ * busy or is rolled back is backed up as soon as it is free.
  */
 public final class BackupScheduler implements LeaderRunner<BackupCluster> {
     private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
@@ -54,14 +59,39 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
         Instant now = clock.instant();
         BackupStatus status = new BackupStatus(cluster.localState(), now);
         conditions.replace(NodeCondition.Type.BACKUP, status.conditions());
+        List<LeaderJob> jobs = new ArrayList<>();
         Instant next = status.nextRun();
-        if (next == null) {
-            return List.of();
+        boolean complete = next != null && !now.isBefore(next);
+        if (complete
+                || (next != null && Duration.between(lastAttempt, now).abs().compareTo(RETRY) >= 0)) {
+            jobs.add(LeaderJob.once("backup", AFTER_INTERRUPTION, _ -> run(cluster, complete)));
         }
-        boolean complete = !now.isBefore(next);
-        return complete || Duration.between(lastAttempt, now).abs().compareTo(RETRY) >= 0
-                ? List.of(LeaderJob.once("backup", AFTER_INTERRUPTION, _ -> run(cluster, complete)))
-                : List.of();
+        if (!dueVolumes(cluster.localState()).isEmpty()) {
+            jobs.add(LeaderJob.once("due-backups", AFTER_INTERRUPTION, _ -> runDue(cluster)));
+        }
+        return jobs;
+    }
+
+    private List<String> dueVolumes(ClusterState state) {
+        List<String> due = state.volumes().values().stream()
+                .filter(volume -> volume.getBackupReview().hasDueSince())
+                .map(VolumeRecord::getName)
+                .toList();
+        return due.isEmpty() || Rehearsal.isActive(state)
+                ? List.of()
+                : BackupStatus.volumes(new BackupStatus(state, clock.instant()).steps()).stream()
+                        .filter(name -> due.contains(name) && BackupRun.isFree(state, name, clock))
+                        .toList();
+    }
+
+    private void runDue(BackupCluster cluster) {
+        try {
+            var _ = new BackupRun(cluster, directories)
+                    .asAutomatic(clock)
+                    .run(dueVolumes(cluster.read()), List.of(), Duration.ZERO);
+        } catch (InterruptedException _) {
+            LOG.info("backup: stopped, because this node is no longer the leader");
+        }
     }
 
     private void run(BackupCluster cluster, boolean complete) {
@@ -74,7 +104,7 @@ public final class BackupScheduler implements LeaderRunner<BackupCluster> {
                 return;
             }
             List<Step> steps = status.dueSteps(complete);
-            BackupRun run = new BackupRun(cluster, directories);
+            BackupRun run = new BackupRun(cluster, directories).asAutomatic(clock);
             // A dump command that hangs must not hold up the next run.
             Duration limit = complete
                     ? Duration.ofSeconds(

@@ -1,6 +1,8 @@
 package io.skep.backup.run;
 
+import io.skep.backup.content.SnapshotSeries;
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.store.ClusterState;
 import io.skep.wire.BackupSettings;
 import java.time.DayOfWeek;
 import java.time.LocalDate;
@@ -15,7 +17,7 @@ import java.util.stream.Collectors;
 /**
  * Selects the snapshots to remove. Unlike restic's own policy, it follows creation order, so a snapshot with a wrong
  * timestamp uses at most one daily, weekly and monthly slot. It keeps the last snapshot of each generation of a volume,
- * which may be the only copy of that data.
+ * which may be the only copy of that data. Suspect snapshots displace no sound one until the owner accepts them.
  */
 final class Retention {
     private Retention() {}
@@ -25,18 +27,29 @@ final class Retention {
      *
      * @param snapshots those of one cluster, oldest first
      */
-    static List<ResticSnapshot> expired(List<ResticSnapshot> snapshots, BackupSettings policy) {
+    static List<ResticSnapshot> expired(List<ResticSnapshot> snapshots, BackupSettings policy, ClusterState state) {
         Set<ResticSnapshot> kept = new HashSet<>();
-        for (List<ResticSnapshot> series : snapshots.reversed().stream()
+        for (List<ResticSnapshot> ofTag : snapshots.stream()
                 .collect(Collectors.groupingBy(ResticSnapshot::tag))
                 .values()) {
-            keepLastOfGenerations(series, kept);
-            keep(series, policy.getKeepLast(), ResticSnapshot::id, kept);
-            keep(series, policy.getKeepDaily(), Retention::day, kept);
-            keep(series, policy.getKeepWeekly(), each -> day(each).with(DayOfWeek.MONDAY), kept);
-            keep(series, policy.getKeepMonthly(), each -> YearMonth.from(day(each)), kept);
+            SnapshotSeries series = SnapshotSeries.of(state, ofTag, ofTag.getFirst());
+            apply(policy, ofTag.reversed(), kept);
+            if (series.endsSuspect()) {
+                apply(policy, ofTag.reversed().stream().filter(series::isSound).toList(), kept);
+            }
+            ofTag.stream()
+                    .filter(each -> series.kept().contains(each.shortId()))
+                    .forEach(kept::add);
         }
         return snapshots.stream().filter(each -> !kept.contains(each)).toList();
+    }
+
+    private static void apply(BackupSettings policy, List<ResticSnapshot> newestFirst, Set<ResticSnapshot> kept) {
+        keepLastOfGenerations(newestFirst, kept);
+        keep(newestFirst, policy.getKeepLast(), ResticSnapshot::id, kept);
+        keep(newestFirst, policy.getKeepDaily(), Retention::day, kept);
+        keep(newestFirst, policy.getKeepWeekly(), each -> day(each).with(DayOfWeek.MONDAY), kept);
+        keep(newestFirst, policy.getKeepMonthly(), each -> YearMonth.from(day(each)), kept);
     }
 
     /** Compares neighbours, because a restored cluster state may use a generation's number again. */

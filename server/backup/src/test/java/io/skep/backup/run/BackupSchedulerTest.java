@@ -12,6 +12,7 @@ import io.skep.common.Times;
 import io.skep.control.model.Lookups;
 import io.skep.store.Kind;
 import io.skep.wire.BackupOutcome;
+import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -90,6 +91,30 @@ final class BackupSchedulerTest {
         assertThat(cluster.events).containsExactly("retention", "retention");
         assertThat(Lookups.requireCluster(cluster.read()).getBackups().hasLastRun())
                 .isFalse();
+    }
+
+    @Test
+    void aBusyVolumeDelaysNothingAndIsBackedUpAfterwards() throws InterruptedException {
+        cluster.change(transaction -> transaction.put(
+                Kind.VOLUME,
+                VolumeRecord.newBuilder().setName("db-1").setAmbiguous(true).build()));
+        cluster.changeJob("db-1", job -> job.setId("restore").setRestore(true));
+        now = now.plus(ofHours(12));
+
+        dueJob().work().run(UNUSED);
+        assertThat(cluster.events).containsExactly("state", "retention");
+        assertThat(scheduler.jobs(cluster)).isEmpty();
+
+        cluster.events.clear();
+        cluster.changeJob("db-1", job -> job.setPhase(VolumeJob.Phase.SUCCEEDED));
+        LeaderJob due = dueJob();
+        Thread thread = Thread.ofPlatform().daemon().start(new FutureTask<>(() -> {
+            due.work().run(UNUSED);
+            return true;
+        }));
+        assertThat(cluster.events.take()).isEqualTo("db-1");
+        thread.interrupt();
+        thread.join();
     }
 
     @Test

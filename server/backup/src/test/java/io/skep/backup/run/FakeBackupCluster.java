@@ -1,7 +1,10 @@
 package io.skep.backup.run;
 
 import io.skep.backup.file.StateBackup;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.Activity;
 import io.skep.control.model.Lookups;
+import io.skep.control.volume.BackupRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -77,12 +80,26 @@ final class FakeBackupCluster implements BackupCluster {
             changeCluster(cluster -> cluster.getBackupsBuilder().setLastRun(change.getRunCompleted()));
             return "";
         }
+        if (change.hasDefer()) {
+            change(transaction -> transaction.put(
+                    Kind.VOLUME,
+                    BackupRecords.due(
+                            Objects.requireNonNull(transaction.state().volumes().get(change.getDefer())),
+                            Instant.EPOCH)));
+            return "";
+        }
         String name = change.getBackUpVolume();
         if (change.hasBackUpVolume()) {
-            changeJob(name, job -> job.setId(name).addDumpsBuilder().setServiceId(name.split("-", 2)[0]));
+            changeJob(name, job -> job.clear().setId(name).addDumpsBuilder().setServiceId(name.split("-", 2)[0]));
         }
         events.add(name + change.getStepResult().getStep());
         return name;
+    }
+
+    @Override
+    public String executeInTurn(Activity request, UpdateBackups.Builder change) throws InterruptedException {
+        var _ = awaitLocalState(current -> new Activities(current).conflict(request) == null, Duration.ofMinutes(5));
+        return execute(change);
     }
 
     @Override

@@ -3,6 +3,8 @@ package io.skep.backup.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.backup.restic.ResticSnapshot;
+import io.skep.backup.restic.SnapshotFacts;
+import io.skep.backup.state.BackupFixtures;
 import io.skep.wire.BackupSettings;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,8 +21,9 @@ final class RetentionTest {
     private void backUp(String tag, String generation, int day) {
         Instant time = Instant.parse("2026-06-01T03:00:00Z").plus(Duration.ofDays(day));
         count++;
-        repository.add(new ResticSnapshot(Integer.toString(count), time, "c", tag, generation, count, 0));
-        repository.removeAll(Retention.expired(repository, policy.build()));
+        repository.add(new ResticSnapshot(
+                Integer.toString(count), time, "c", tag, generation, count, 0, SnapshotFacts.UNKNOWN));
+        repository.removeAll(Retention.expired(repository, policy.build(), BackupFixtures.STATE));
     }
 
     private List<Long> kept() {

@@ -93,11 +93,11 @@ const backUp = (volume) => ({
   command: () => `skep backup run ${shellQuote(volume.Name)}`,
   run: async () => {
     // A step's failure is part of a successful response.
-    const { Steps: [step] } = await post('skep/backup/run', { Volumes: [volume.Name] });
+    const { Steps: [step], Warnings } = await post('skep/backup/run', { Volumes: [volume.Name] });
     if (step.Error) {
       throw new Error(step.Error);
     }
-    return `Backed up ${volume.Name}.`;
+    return [`Backed up ${volume.Name}.`, ...Warnings.map((warning) => `${capitalize(warning)}.`)].join(' ');
   },
 });
 
@@ -130,13 +130,14 @@ function restore(volume) {
     preview: ({ at, node }) => whenLoaded(snapshots(), ([latest]) => (latest ? [
       h('p', {}, `Restores the snapshot of ${formatDateTime(at || latest.Time)} on ${nodeName(node)}.`),
       volume.Services.length > 0 && notice('warning', `The tasks of ${volume.Services.join(', ')} restart on that data, without the changes since.`),
+      (snapshots().data?.find(({ Time }) => Time === at) ?? latest).Notes?.map((note) => notice('warning', capitalize(note))),
       restoreWarnings(volume.Name, node).map((warning) => notice('warning', capitalize(warning))),
       h('p', {}, 'The current data is kept as a copy until you remove it.'),
     ] : notice('warning', 'The repository has no snapshot of this volume.'))),
     command: ({ at, node }) => `skep volume restore ${shellQuote(volume.Name)}${at && ` --at ${at}`} --to ${shellQuote(nodeName(node))}`,
     run: async ({ at, node }) => {
       const restored = await post(`${pathOf(volume)}/restore`, { Node: node, At: at || undefined });
-      return `Restored ${volume.Name} from snapshot ${restored.Snapshot}.`;
+      return [`Restored ${volume.Name} from snapshot ${restored.Snapshot}.`, ...restored.Warnings.map((warning) => `${capitalize(warning)}.`)].join(' ');
     },
   };
 }

@@ -50,6 +50,7 @@ const snapshotTable = (snapshots) => table({
   columns: [
     { title: 'Time', cell: (snapshot) => formatDateTime(snapshot.Time) },
     { title: 'ID', cell: (snapshot) => code(snapshot.Snapshot) },
+    { title: 'Notes', cell: (snapshot) => snapshot.Notes?.join('; ') ?? '' },
     { title: 'Age', style: 'number', cell: (snapshot) => relativeTime(snapshot.Time) },
   ],
 });

@@ -1,0 +1,106 @@
+package io.skep.backup.content;
+
+import io.skep.backup.restic.ResticSnapshot;
+import io.skep.common.Times;
+import io.skep.store.ClusterState;
+import io.skep.wire.BackupReview;
+import io.skep.wire.RejectedData;
+import io.skep.wire.VolumeRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * The snapshots that one cluster has of one volume, with what its owner has accepted or rolled back.
+ *
+ * @param snapshots oldest first
+ * @param uid that of the volume's record; empty if it has none
+ */
+public record SnapshotSeries(List<ResticSnapshot> snapshots, String uid, BackupReview review) {
+
+    /** Returns the series of one snapshot among others. */
+    public static SnapshotSeries of(ClusterState state, List<ResticSnapshot> all, ResticSnapshot member) {
+        String prefix = ResticSnapshot.volumeTag("");
+        VolumeRecord volume = member.tag().startsWith(prefix)
+                ? state.volumes().get(member.tag().substring(prefix.length()))
+                : null;
+        return new SnapshotSeries(
+                select(all, member.clusterId(), member.tag()),
+                volume == null ? "" : volume.getUid(),
+                volume == null ? BackupReview.getDefaultInstance() : volume.getBackupReview());
+    }
+
+    public static List<ResticSnapshot> select(List<ResticSnapshot> all, String clusterId, String tag) {
+        return all.stream()
+                .filter(each -> each.clusterId().equals(clusterId) && each.tag().equals(tag))
+                .toList();
+    }
+
+    public boolean isSuspect(ResticSnapshot snapshot) {
+        return snapshot.facts().isSuspect() && !snapshot.hasId(review.getAcceptedSnapshot());
+    }
+
+    /** Whether a snapshot is neither suspect nor rejected. */
+    public boolean isSound(ResticSnapshot snapshot) {
+        return !isSuspect(snapshot) && rejection(snapshot).isEmpty();
+    }
+
+    /** Returns the rollback that has replaced the data of a snapshot. */
+    Optional<RejectedData> rejection(ResticSnapshot snapshot) {
+        if (review.getRejectedCount() == 0 || !snapshot.generation().matches(Pattern.quote(uid) + "/[0-9]{1,18}")) {
+            return Optional.empty();
+        }
+        long generation = Long.parseLong(snapshot.generation().substring(uid.length() + 1));
+        long deployment = snapshot.facts().origin().getDeployment();
+        return review.getRejectedList().stream()
+                .filter(rejected -> generation < rejected.getNextGeneration()
+                        && (deployment > 0
+                                ? deployment >= rejected.getDeployment()
+                                : snapshot.time().isAfter(Times.of(rejected.getFrom()))))
+                .findFirst();
+    }
+
+    /** An older node judges nothing, so its snapshots end no suspicion. */
+    private Optional<ResticSnapshot> lastJudged() {
+        return snapshots.reversed().stream()
+                .filter(each -> each.facts().size() != null)
+                .findFirst();
+    }
+
+    public boolean endsSuspect() {
+        return lastJudged().filter(this::isSuspect).isPresent();
+    }
+
+    /** Returns the short IDs of the last sound snapshots before losses that the owner has not accepted. */
+    public List<String> kept() {
+        return lastJudged()
+                .filter(last -> !last.hasId(review.getAcceptedSnapshot()))
+                .map(last -> last.facts().kept())
+                .orElse(List.of());
+    }
+
+    /** Returns what a listing says about a snapshot. */
+    public List<String> notes(ResticSnapshot snapshot) {
+        List<String> notes = new ArrayList<>();
+        if (isSuspect(snapshot)) {
+            notes.add("suspect: it " + snapshot.facts().suspicion());
+        } else if (snapshot.facts().hasNoFiles()) {
+            notes.add("no files");
+        }
+        rejection(snapshot)
+                .ifPresent(
+                        rejected -> notes.add("rejected: deployment " + rejected.getDeployment() + " was rolled back"));
+        if (snapshot.facts().oldDump()) {
+            notes.add("older dump");
+        }
+        if (kept().contains(snapshot.shortId())) {
+            notes.add("kept: the last sound one before a loss");
+        }
+        return notes;
+    }
+
+    public boolean isRejected(ResticSnapshot snapshot) {
+        return rejection(snapshot).isPresent();
+    }
+}

@@ -92,6 +92,11 @@ public final class TestCluster {
 
     /** Runs a command of a user; returns why it was rejected, or null. */
     public @Nullable String rejection(Command.Builder command) {
+        CommandException error = outcome(command).error();
+        return error == null ? null : error.text();
+    }
+
+    public ControlLoop.Outcome outcome(Command.Builder command) {
         Transaction transaction = world.begin();
         ControlLoop.Step step =
                 loop.step(transaction, world.now(), world.now().plus(clockError), List.of(command.build()));
@@ -100,8 +105,7 @@ public final class TestCluster {
             world.commit(transaction);
         }
         invariant.accept(world.state());
-        CommandException error = step.outcomes().getFirst().error();
-        return error == null ? null : error.text();
+        return step.outcomes().getFirst();
     }
 
     public void step() {

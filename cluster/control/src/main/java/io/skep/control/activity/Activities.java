@@ -114,6 +114,7 @@ public final class Activities {
 
     private boolean meet(Activity one, Activity other) {
         return one.data().stream().anyMatch(name -> covers(other, name))
+                || (other.kind() == ActivityKind.DEPLOYMENT && deploysStackOf(other, one))
                 || (isOfServices(one) && isOfServices(other) && one.stack().equals(other.stack()));
     }
 

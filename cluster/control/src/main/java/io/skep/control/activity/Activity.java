@@ -1,11 +1,7 @@
 package io.skep.control.activity;
 
 import io.skep.control.model.StackUpdates;
-import io.skep.wire.Mount;
-import io.skep.wire.Task;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * One operation on data, or the request for one.
@@ -35,19 +31,6 @@ public record Activity(
 
     public static Activity ofStack(ActivityKind kind, String stack, List<String> data) {
         return new Activity(kind, "", data, stack, false, false, kind.alwaysStopsTasks());
-    }
-
-    /** Returns the activity of a one-off task, which need not be stored yet. */
-    public static Activity ofRun(Task task) {
-        Set<String> data = new TreeSet<>();
-        task.getVolumeClaimsList().forEach(claim -> data.add(claim.getName()));
-        for (Mount mount : task.getSpec().getContainer().getMountsList()) {
-            if (mount.getSource().length() > 1 && (mount.getType() == Mount.Type.VOLUME || !mount.getReadonly())) {
-                data.add(mount.getSource());
-            }
-        }
-        return ofStack(ActivityKind.RUN, StackUpdates.stackOf(task.getServiceAnnotations()), List.copyOf(data))
-                .withId(task.getId());
     }
 
     public Activity withId(String newId) {

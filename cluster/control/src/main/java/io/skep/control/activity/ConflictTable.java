@@ -21,7 +21,7 @@ public final class ConflictTable {
     private static final String TABLE = """
                          MOVE RENAME BACKUP RESTORE FILE_RESTORE IMPORT EXPORT CONVERSION SAFE_UPDATE RUN REMOVAL DEPLOYMENT
             MOVE         R    R      W      W       W            W      W      R          W           W   R       .
-            RENAME       R    R      W      W       W            W      W      R          R           W   R       .
+            RENAME       R    R      W      W       W            W      W      R          R           W   R       W
             BACKUP       W    R      W      W       W            W      .      W          W           .   R       .
             RESTORE      W    R      W      R       W            R      W      W          R           W   R       .
             FILE_RESTORE W    R      W      W       W            W      W      W          W           .   R       .

@@ -1,5 +1,6 @@
 package io.skep.control.activity;
 
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.ActivityLease;
@@ -15,7 +16,9 @@ import io.skep.wire.VolumeRename;
 import io.skep.wire.VolumeReplication;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /** Reads the activities out of the objects that register them. */
@@ -65,7 +68,7 @@ public final class RecordedActivities {
                 // A new task counts as running until the scheduler finds no node, so that nothing slips in before it.
                 boolean isNew = task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE
                         && task.getStatus().getErr().isEmpty();
-                add.accept(Activity.ofRun(task).asWaiting(!isNew && TaskStates.isStopped(state, task)));
+                add.accept(run(task).asWaiting(!isNew && TaskStates.isStopped(state, task)));
             }
         }
         return List.copyOf(found.values());
@@ -140,6 +143,13 @@ public final class RecordedActivities {
                 .withId(update.getId())
                 .asAutomatic(update.getRequest().getAutomatic())
                 .asWaiting(update.getPhase() == StackUpdate.Phase.WAITING);
+    }
+
+    private static Activity run(Task task) {
+        Set<String> data = new TreeSet<>(task.getOneOff().getDataList());
+        task.getVolumeClaimsList().forEach(claim -> data.add(claim.getName()));
+        return Activity.ofStack(ActivityKind.RUN, StackUpdates.stackOf(task.getServiceAnnotations()), List.copyOf(data))
+                .withId(task.getId());
     }
 
     static Activity lease(ActivityLease lease) {

@@ -2,6 +2,7 @@ package io.skep.control.oneoff;
 
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -10,6 +11,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.VolumePlacement;
@@ -31,6 +33,9 @@ import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -88,13 +93,15 @@ public final class OneOffCommands {
 
     private Task create(ClusterState state, Instant now, Service service, ChangeOneOffTask.Create request) {
         admit(state, service);
-        new Activities(state).require(request(state, service));
+        Activity run = request(state, service);
+        new Activities(state).require(run);
         Task replica = replica(state, service, request.getReplicaId());
         String id = ids.nextId();
         Task.Builder task = Task.newBuilder()
                 .setId(id)
                 .setOneOff(OneOff.newBuilder()
                         .setServiceId(service.getId())
+                        .addAllData(run.data())
                         .addAllConsoleSize(request.getConsoleSizeList()))
                 .setAnnotations(Annotations.newBuilder().setName(DisplayFormat.serviceName(service) + ".run." + id))
                 .setServiceAnnotations(service.getSpec().getAnnotations())
@@ -125,12 +132,14 @@ public final class OneOffCommands {
 
     /** Returns the activity of a command that is about to run for a service. */
     public static Activity request(ClusterState state, Service service) {
-        Task.Builder task = Task.newBuilder()
-                .setServiceAnnotations(service.getSpec().getAnnotations())
-                .setSpec(service.getSpec().getTask());
-        VolumeRecords.mounts(state, service)
-                .forEach(mount -> task.addVolumeClaimsBuilder().setName(mount.name()));
-        return Activity.ofRun(task.build());
+        Set<String> data = new TreeSet<>();
+        VolumeRecords.mounts(state, service).forEach(mount -> data.add(mount.name()));
+        for (MountData mount : MountData.of(state, service)) {
+            if (mount instanceof MountData.HostPath host && host.isWritableData() && host.isFixed()) {
+                data.add(host.path());
+            }
+        }
+        return Activity.ofStack(ActivityKind.RUN, StackUpdates.stackOf(service), List.copyOf(data));
     }
 
     private static void admit(ClusterState state, Service service) {

@@ -1,13 +1,16 @@
 package io.skep.control.volume;
 
 import io.skep.control.model.Loop;
+import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -36,12 +39,26 @@ public final class OldNameReaper implements Loop {
                 track(volume);
             }
         } else if (event.before() instanceof Service before && state.volumes().size() > 0) {
-            mountedNames(state, before).map(state.volumes()::get).forEach(volume -> {
-                if (volume != null) {
-                    track(volume);
-                }
-            });
+            trackAll(state, mountedNames(state, before));
+        } else if (event.before() instanceof StackUpdate before
+                && event.after() instanceof StackUpdate after
+                && after.hasFinishedAt()) {
+            trackAll(state, requestedNames(before));
         }
+    }
+
+    private void trackAll(ClusterState state, Stream<String> names) {
+        names.map(state.volumes()::get).filter(Objects::nonNull).forEach(this::track);
+    }
+
+    /** Returns the volumes of the services that a deployment may yet create or change. */
+    private static Stream<String> requestedNames(StackUpdate update) {
+        return update.hasFinishedAt()
+                ? Stream.empty()
+                : StackUpdates.specs(update)
+                        .flatMap(spec ->
+                                NamedMount.of(Service.newBuilder().setSpec(spec).build(), 1).stream())
+                        .map(NamedMount::name);
     }
 
     /** Includes the previous spec, which a rollback returns to. */
@@ -64,6 +81,9 @@ public final class OldNameReaper implements Loop {
         VolumeRecord volume = state.volumes().get(name);
         if (volume != null
                 && VolumeRecords.isOnlyOldName(volume)
+                && state.stackUpdates().values().stream()
+                        .flatMap(OldNameReaper::requestedNames)
+                        .noneMatch(name::equals)
                 && state.services().values().stream()
                         .flatMap(service -> mountedNames(state, service))
                         .noneMatch(name::equals)) {

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 
 /**
  * A cluster whose nodes report on their replicas as healthy ones do. The leader changes before every report.
- * ReplicaSimulation has the real node logic, and the faults.
+ * ActivitySimulation has the real node logic, and the faults.
  */
 public final class ReplicatedCluster {
     public final TestCluster cluster;

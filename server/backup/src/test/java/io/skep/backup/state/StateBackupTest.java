@@ -14,6 +14,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.ActivityLease;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.VolumeRecord;
@@ -76,6 +77,14 @@ final class StateBackupTest {
                 .isGreaterThan(restored.version() + 1000);
         assertThat(state(RestoredCluster.prepare(backup, Duration.ZERO, NOW), "pi"))
                 .isEqualTo(NodeStatus.State.DOWN);
+    }
+
+    @Test
+    void aRestoredClusterHasNoLeases() {
+        Transaction busy = new Transaction(STATE, NOW);
+        busy.put(Kind.ACTIVITY_LEASE, ActivityLease.newBuilder().setId("import").build());
+        ClusterState restored = RestoredCluster.prepare(StateBackup.of(busy.commit(), "oak", true, NOW), WAIT, NOW);
+        assertThat(restored.activityLeases().values()).isEmpty();
     }
 
     @Test

@@ -46,6 +46,13 @@ public final class LocalVolumeCalls {
             .returnsBytes("application/octet-stream")
             .withStatus(101, 200);
 
+    /** Like {@link #EXPORT}, for a host path. */
+    public static final ApiRoute<HostPathExportQuery, None, None> EXPORT_HOST_PATH = ApiRoute.of(
+                    "POST", "/skep/local-volumes/{name}/export/host-path")
+            .withQuery(HostPathExportQuery.class)
+            .returnsBytes("application/octet-stream")
+            .withStatus(101, 200);
+
     /** Lists one page of a directory. */
     public static final ApiRoute<LocalFileQuery, None, VolumeFileList> LIST_FILES = ApiRoute.of(
                     "GET", "/skep/local-volumes/{name}/files")
@@ -75,4 +82,13 @@ public final class LocalVolumeCalls {
             .returnsBytes("text/plain");
 
     private LocalVolumeCalls() {}
+
+    /**
+     * The source and the target of a host path's export.
+     *
+     * @param source the host path
+     * @param path as in {@link VolumeExportQuery}
+     * @param replace as in {@link VolumeExportQuery}
+     */
+    public record HostPathExportQuery(String source, String path, boolean replace) {}
 }

@@ -8,6 +8,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
+import io.skep.cli.volume.VolumeNames;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class BackupRunCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(arity = "0..*", paramLabel = "VOLUME", description = "Back up only these volumes")
+    @Parameters(arity = "0..*", paramLabel = "VOLUME", description = "Back up only these volumes or host paths")
     private List<String> volumes = new ArrayList<>();
 
     BackupRunCommand(CommandContext terminal) {
@@ -43,7 +44,10 @@ final class BackupRunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonView json = daemon.api().json(BackupRoutes.RUN.at().withBody(new BackupRunReport.Request(volumes)));
+        JsonView json = daemon.api()
+                .json(BackupRoutes.RUN
+                        .at()
+                        .withBody(new BackupRunReport.Request(VolumeNames.expand(daemon.api(), volumes))));
         BackupRunReport response = BackupRoutes.RUN.response().read(json);
         if (format.isJson()) {
             terminal.printJson(json);

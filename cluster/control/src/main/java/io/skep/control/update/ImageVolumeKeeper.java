@@ -6,6 +6,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.ManagedBinds;
 import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps the anonymous volumes of running tasks, such as those that an image declares, before a safe update stops the
  * tasks. It lists them in the label {@link SkepLabel#BACKUP_MOUNTS}, which restarts nothing and makes them pinned
- * volumes.
+ * volumes. In the same way, it labels the binds that the update adds to {@link SkepLabel#DATA_MOUNTS}.
  */
 final class ImageVolumeKeeper {
     /** A node of release 0.3 renames the volume without reporting that. */
@@ -56,19 +57,22 @@ final class ImageVolumeKeeper {
             List<Service> services, Map<String, Set<String>> anonymous, StackUpdate.Builder update) {
         StartStackUpdate.Builder request = update.getRequestBuilder();
         for (int i = 0; i < request.getServicesCount(); i++) {
-            request.setServices(i, keeping(request.getServices(i), anonymous));
+            request.setServices(i, keeping(request.getServices(i), anonymous, false));
         }
         return services.stream()
                 .map(Service::getSpec)
-                .flatMap(spec -> Stream.of(keeping(spec, anonymous)).filter(labelled -> !labelled.equals(spec)))
+                .flatMap(spec -> Stream.of(keeping(spec, anonymous, true)).filter(labelled -> !labelled.equals(spec)))
                 .toList();
     }
 
-    private static ServiceSpec keeping(ServiceSpec spec, Map<String, Set<String>> anonymous) {
+    private static ServiceSpec keeping(ServiceSpec spec, Map<String, Set<String>> anonymous, boolean isPresent) {
         ServiceSpec.Builder labelled = spec.toBuilder();
         for (String target : anonymous.getOrDefault(spec.getAnnotations().getName(), Set.of())) {
             if (canKeep(spec, target)) {
                 BackupMounts.add(labelled.getAnnotationsBuilder(), target);
+            } else if (isPresent && !ManagedBinds.lists(spec.getAnnotations(), target)) {
+                labelled.getAnnotationsBuilder()
+                        .putLabels(SkepLabel.DATA_MOUNTS.key(), ManagedBinds.with(labelled.getAnnotations(), target));
             }
         }
         return labelled.build();

@@ -7,8 +7,11 @@ import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Describes safe updates, in the same words for the API, {@code skep status} and notifications. */
 public final class UpdateText {
@@ -78,7 +81,10 @@ public final class UpdateText {
         }
         lines.addAll(RestoreScope.describe(state, update));
         lines.addAll(update.getNotesList());
-        keptVolumes(update).forEach(name -> lines.add("the replaced data is kept in volume " + name));
+        replaced(update)
+                .map(name -> "the replaced data is kept in " + keptPlace(state, update, name))
+                .distinct()
+                .forEach(lines::add);
         return lines;
     }
 
@@ -99,15 +105,36 @@ public final class UpdateText {
     }
 
     /** Returns the names of the volumes with the data that a restore replaced. */
-    public static List<String> keptVolumes(StackUpdate update) {
+    public static List<String> keptVolumes(ClusterState state, StackUpdate update) {
+        return replaced(update)
+                .filter(name -> hostPath(state, name).isEmpty())
+                .map(name -> KeptCopies.keptName(update, name))
+                .toList();
+    }
+
+    private static Stream<String> replaced(StackUpdate update) {
         return update.getKeptSuffix().isEmpty()
                         || update.getPhase() == Phase.RESTORING
                         || update.getPhase() == Phase.ABANDONED
-                ? List.of()
+                ? Stream.empty()
                 : update.getVolumesList().stream()
-                        .filter(name -> !update.getUnrestoredVolumesList().contains(name))
-                        .map(name -> KeptCopies.keptName(update, name))
-                        .toList();
+                        .filter(name -> !update.getUnrestoredVolumesList().contains(name));
+    }
+
+    /** A host path inside another is set aside with that. */
+    private static String keptPlace(ClusterState state, StackUpdate update, String name) {
+        String path = hostPath(state, name) + "/";
+        return replaced(update)
+                .map(other -> hostPath(state, other))
+                .filter(outer -> !outer.isEmpty() && path.startsWith(outer + "/"))
+                .min(Comparator.naturalOrder())
+                .map(outer -> outer + update.getKeptSuffix() + ", or inside " + outer + " if that is a mount point")
+                .orElseGet(() -> "volume " + KeptCopies.keptName(update, name));
+    }
+
+    private static String hostPath(ClusterState state, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        return volume == null ? "" : volume.getHostPath();
     }
 
     /** Returns one line of advice on a failed update, and possibly a command on a second line. */

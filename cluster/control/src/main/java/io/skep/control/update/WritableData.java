@@ -3,21 +3,29 @@ package io.skep.control.update;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.access.VolumeFilePolicy;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.BackupMountPinner;
+import io.skep.control.volume.HostPathMoves;
+import io.skep.control.volume.ManagedBinds;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AnonymousVolume;
+import io.skep.wire.DataRecord;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +46,7 @@ final class WritableData {
     private final Map<String, Set<String>> users;
     private final Map<String, VolumeRecord> volumes = new TreeMap<>();
     private final Map<String, Set<String>> anonymous = new TreeMap<>();
+    private final List<String> hostPaths = new ArrayList<>();
     private final Set<String> obstacles = new LinkedHashSet<>();
 
     /** @param after the state with the new specs */
@@ -52,7 +61,10 @@ final class WritableData {
                         service, Objects.requireNonNullElse(after.services().get(service.getId()), service));
             }
         }
-        StackUpdates.services(after, update.getStack()).forEach(this::addMounts);
+        // Jobs come last, because they may write to the host paths that are copied for the services.
+        StackUpdates.services(after, update.getStack()).stream()
+                .sorted(Comparator.comparing(TaskStates::isJob))
+                .forEach(this::addMounts);
     }
 
     /** Returns the volumes to copy, by name. */
@@ -60,7 +72,9 @@ final class WritableData {
         return List.copyOf(volumes.values());
     }
 
-    /** Returns the paths of the volumes that {@link ImageVolumeKeeper} has to keep first, by the service's name. */
+    /**
+     * Returns the targets of the volumes and binds that {@link ImageVolumeKeeper} has to label first, by service name.
+     */
     Map<String, Set<String>> anonymousVolumes() {
         return anonymous;
     }
@@ -87,7 +101,7 @@ final class WritableData {
         Set<NamedMount> named = mounts(before, service);
         named.stream()
                 .filter(each -> each.isWriter()
-                        && !each.isBind()
+                        && (!each.isBind() || isManaged(service, each.mount()))
                         && !isAboutToBeKept(service, each)
                         && !MountData.of(each.mount())
                                 .isDisposable(service.getSpec().getAnnotations()))
@@ -96,7 +110,7 @@ final class WritableData {
             boolean hasName = named.stream().anyMatch(each -> each.mount().equals(mount));
             String problem = switch (MountData.of(mount)) {
                 case MountData.InMemory _, MountData.SystemFile _ -> null;
-                case MountData.HostPath _ -> ON_HOST;
+                case MountData.HostPath host -> isManaged(service, mount) ? null : onHost(service, host);
                 case MountData.Named _, MountData.Anonymous _ ->
                     hasName || isImageVolumeOfNode(service, mount) ? null : PER_NODE;
                 case MountData.External _ -> WITH_DRIVER;
@@ -107,8 +121,49 @@ final class WritableData {
         }
     }
 
+    private static boolean isManaged(Service service, Mount mount) {
+        return ManagedBinds.lists(service.getSpec().getAnnotations(), mount.getTarget());
+    }
+
+    private @Nullable String onHost(Service service, MountData.HostPath host) {
+        if (TaskStates.isJob(service)) {
+            return hostPaths.stream().anyMatch(path -> (host.path() + "/").startsWith(path + "/")) ? null : ON_HOST;
+        }
+        return host.isDataBind() && !TaskStates.isGlobal(service) && MountLabels.isReplaceable(host.path())
+                ? "it is a path of the host; to copy it, list it in the label " + SkepLabel.DATA_MOUNTS.key()
+                : ON_HOST;
+    }
+
+    /** A bind that the update labels gets its record first. One that is new may have files on any node. */
+    private void addUnpinnedBind(Service service, NamedMount bind) {
+        Service present = before.services().get(service.getId());
+        String target = MountLabels.normalized(bind.mount().getTarget());
+        if (present != null
+                && MountData.at(present.getSpec(), target) instanceof MountData.HostPath host
+                && host.isBind()
+                && host.path().equals(bind.hostPath())
+                && BackupMountPinner.holder(before, service, bind) != null) {
+            anonymous
+                    .computeIfAbsent(DisplayFormat.serviceName(service), _ -> new TreeSet<>())
+                    .add(target);
+        } else {
+            refuse(
+                    service,
+                    target,
+                    "the service has not used " + bind.hostPath()
+                            + " on one Skep node yet; start it with an ordinary deploy first");
+        }
+    }
+
     private void addNamed(Service service, NamedMount mount) {
         VolumeRecord volume = before.volumes().get(mount.name());
+        if (mount.isBind()) {
+            hostPaths.add(mount.hostPath());
+            if (volume == null) {
+                addUnpinnedBind(service, mount);
+                return;
+            }
+        }
         String problem = volume == null ? withoutRecord(service, mount) : problem(volume);
         if (problem != null) {
             refuse(service, mount.mount().getTarget(), "volume " + mount.name() + " " + problem);
@@ -147,7 +202,30 @@ final class WritableData {
             return "is on node " + DisplayFormat.name(owner)
                     + ", which runs Docker Engine or an older Skep; upgrade the node";
         }
-        return null;
+        return volume.getHostPath().isEmpty() ? null : hostPathProblem(volume, owner);
+    }
+
+    private @Nullable String hostPathProblem(VolumeRecord volume, @Nullable Node owner) {
+        // A restore writes to the path, even if the caller changes only other services.
+        String denial = update.hasCaller()
+                ? VolumeFilePolicy.denial(
+                        before, CallerPermissions.of(CallerPermissions.access(before), update.getCaller()), volume)
+                : null;
+        if (denial != null) {
+            return "may not be restored by you: " + denial;
+        }
+        DataRecord data = before.dataRecords().get(volume.getHostPath());
+        if (owner != null && NodeCapabilities.featureLevel(owner) < FeatureLevel.DATA_ACTIVITIES) {
+            return "is on node " + DisplayFormat.name(owner)
+                    + ", whose Skep version cannot copy host paths; upgrade the node";
+        } else if (data != null && data.getShared()) {
+            return "is on shared storage; use a local disk";
+        }
+        return HostPathMoves.users(before, volume).stream()
+                .filter(user -> !StackUpdates.stackOf(user).equals(update.getStack()))
+                .findAny()
+                .map(_ -> "is also mounted outside the stack; put its services in one stack")
+                .orElse(null);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
@@ -16,11 +17,13 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,7 @@ public final class BackupMountPinner implements Loop {
     private final Set<String> relabelledServices = new TreeSet<>();
     private final Set<String> servicesToCheck = new TreeSet<>();
     private final Set<String> unlistedBinds = new TreeSet<>();
+    private final List<VolumeRecord> relocated = new ArrayList<>();
 
     public BackupMountPinner(ClusterState state, IdSource ids) {
         this.ids = ids;
@@ -51,7 +55,7 @@ public final class BackupMountPinner implements Loop {
                 : List.of();
     }
 
-    private static boolean isLabelled(Annotations service) {
+    static boolean isLabelled(Annotations service) {
         return service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())
                 || service.containsLabels(SkepLabel.DATA_MOUNTS.key());
     }
@@ -75,6 +79,10 @@ public final class BackupMountPinner implements Loop {
             binds(after).forEach(bind -> unlistedBinds.remove(bind.name()));
         } else if (event.after() instanceof Task task) {
             check(task);
+        } else if (event.before() instanceof VolumeRecord before && event.after() instanceof VolumeRecord after) {
+            if (!before.getHostPath().isEmpty() && !before.getNodeId().equals(after.getNodeId())) {
+                relocated.add(before);
+            }
         } else if (event.before() instanceof Node before
                 && event.after() instanceof Node after
                 && before.getDescription().getFeatureLevel()
@@ -93,7 +101,7 @@ public final class BackupMountPinner implements Loop {
     public void act(Transaction transaction, Instant now) {
         for (String name : unlistedBinds) {
             VolumeRecord volume = transaction.state().volumes().get(name);
-            // A restore or a safe update must not be cut off, so its record stays until "skep volume rm".
+            // A restore must not be cut off, so its record stays until "skep volume rm".
             if (volume != null
                     && !volume.getHostPath().isEmpty()
                     && !volume.hasHold()
@@ -101,7 +109,11 @@ public final class BackupMountPinner implements Loop {
                 transaction.remove(Kind.VOLUME, name);
             }
         }
-        unlistedBinds.clear();
+        // A safe update may yet be undone, and needs its records until then.
+        unlistedBinds.removeIf(name ->
+                Stream.ofNullable(transaction.state().volumes().get(name)).noneMatch(VolumeRecords::isReserved));
+        relocated.forEach(before -> HostPathMoves.follow(transaction, now, before));
+        relocated.clear();
         for (String id : servicesToCheck) {
             Service service = transaction.state().services().get(id);
             if (service != null) {
@@ -128,17 +140,19 @@ public final class BackupMountPinner implements Loop {
         }
     }
 
-    private void pin(Transaction transaction, Service service, NamedMount bind) {
-        ClusterState state = transaction.state();
-        if (state.volumes().get(bind.name()) != null) {
-            return;
-        }
-        List<Task> tasks = state.tasksOfService(service.getId()).stream()
+    private static List<Task> tasks(ClusterState state, Service service, NamedMount bind) {
+        return state.tasksOfService(service.getId()).stream()
                 .filter(task -> VolumeAdoption.isAssigned(task)
                         && !TaskStates.isStopped(state, task)
-                        && NamedMount.of(task).stream()
-                                .anyMatch(mount -> mount.name().equals(bind.name())))
+                        && ManagedBinds.binds(task.getSpec())
+                                .anyMatch(mount -> MountLabels.normalized(mount.getSource())
+                                        .equals(bind.hostPath())))
                 .toList();
+    }
+
+    /** Returns the one node on which a service uses a bind, or has last used it, if that can own it; or else null. */
+    public static @Nullable Node holder(ClusterState state, Service service, NamedMount bind) {
+        List<Task> tasks = tasks(state, service, bind);
         boolean stopped = tasks.isEmpty()
                 && ManagedBinds.lists(
                         service.getSpec().getAnnotations(), bind.mount().getTarget());
@@ -146,9 +160,17 @@ public final class BackupMountPinner implements Loop {
                 ? HostPathMoves.lastNodes(state, service, bind.hostPath())
                 : tasks.stream().map(Task::getNodeId).distinct().toList();
         Node node = nodeIds.size() == 1 ? state.nodes().get(nodeIds.getFirst()) : null;
-        if (node == null
-                || NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS
-                || (!stopped && tasks.stream().noneMatch(VolumeEnforcer::hasRun))) {
+        return node != null
+                        && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS
+                        && (stopped || tasks.stream().anyMatch(VolumeEnforcer::hasRun))
+                ? node
+                : null;
+    }
+
+    private void pin(Transaction transaction, Service service, NamedMount bind) {
+        ClusterState state = transaction.state();
+        Node node = state.volumes().get(bind.name()) == null ? holder(state, service, bind) : null;
+        if (node == null) {
             return;
         }
         VolumeRecord volume = VolumeRecord.newBuilder()
@@ -161,7 +183,7 @@ public final class BackupMountPinner implements Loop {
                 .setNodeName(VolumeRecords.nodeName(state, node.getId()))
                 .setData(VolumeRecord.Data.ESTABLISHED)
                 .build();
-        VolumeAdoption.claim(transaction, transaction.put(Kind.VOLUME, volume), tasks, _ -> true);
+        VolumeAdoption.claim(transaction, transaction.put(Kind.VOLUME, volume), tasks(state, service, bind), _ -> true);
     }
 
     @Override

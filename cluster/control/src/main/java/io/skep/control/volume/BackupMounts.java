@@ -89,6 +89,7 @@ public final class BackupMounts {
      * @throws CommandException if it lists something that it cannot back up
      */
     static void check(ServiceSpec spec) {
+        ManagedBinds.check(spec);
         for (String target : entries(spec.getAnnotations())) {
             if (spec.hasGlobal() || spec.hasGlobalJob() || spec.hasReplicatedJob()) {
                 throw invalid(target, "only the mounts of a replicated service can be backed up");

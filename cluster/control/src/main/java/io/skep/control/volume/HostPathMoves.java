@@ -7,13 +7,17 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.Mount;
+import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -111,17 +115,35 @@ public final class HostPathMoves {
      * Returns why only the owner's command may move a host path, or null if a service has asked for drains to do so.
      */
     static @Nullable String drainObstacle(ClusterState state, VolumeRecord volume) {
-        boolean requested = state.services().values().stream()
+        return isManaged(state, volume)
+                ? null
+                : "a drain moves the host path " + volume.getHostPath() + " only if the label "
+                        + SkepLabel.DATA_MOUNTS.key() + " lists its mount; add that, or run \"skep volume move "
+                        + volume.getName() + " --to NODE\"";
+    }
+
+    private static boolean isManaged(ClusterState state, VolumeRecord volume) {
+        return state.services().values().stream()
                 .anyMatch(service -> NamedMount.of(service, 1).stream()
                         .anyMatch(mount -> mount.name().equals(volume.getName())
                                 && ManagedBinds.lists(
                                         service.getSpec().getAnnotations(),
                                         mount.mount().getTarget())));
-        return requested
-                ? null
-                : "a drain moves the host path " + volume.getHostPath() + " only if the label "
-                        + SkepLabel.DATA_MOUNTS.key() + " lists its mount; add that, or run \"skep volume move "
-                        + volume.getName() + " --to NODE\"";
+    }
+
+    /** After a restore or an adoption on another node, takes along the managed records of the same files. */
+    static void follow(Transaction transaction, Instant now, VolumeRecord before) {
+        ClusterState state = transaction.state();
+        VolumeRecord after = state.volumes().get(before.getName());
+        Node owner = after == null ? null : state.nodes().get(after.getNodeId());
+        if (owner == null || before.getNodeId().isEmpty() || owner.getId().equals(before.getNodeId())) {
+            return;
+        }
+        for (VolumeRecord other : overlapping(state, before)) {
+            if (contains(before, other.getHostPath()) && isManaged(state, other)) {
+                transaction.put(Kind.VOLUME, VolumeRecords.withOwner(state, other, owner, now));
+            }
+        }
     }
 
     private static String request(Service service, Mount mount) {

@@ -42,9 +42,8 @@ public final class ManagedBinds {
     /** Returns the binds of a spec whose source is a fixed path. */
     static Stream<Mount> binds(TaskSpec spec) {
         return spec.getContainer().getMountsList().stream()
-                .filter(mount -> mount.getType() == Mount.Type.BIND
-                        && mount.getSource().startsWith("/")
-                        && !mount.getSource().contains("{{"));
+                .filter(mount ->
+                        MountData.of(mount) instanceof MountData.HostPath host && host.isBind() && host.isFixed());
     }
 
     /**
@@ -63,7 +62,7 @@ public final class ManagedBinds {
                     .orElseThrow(
                             () -> invalid(
                                     target,
-                                    "list the paths in the container at which a fixed host path is mounted; a volume needs no label"));
+                                    "list the paths in the container at which a fixed host path with data is mounted; a volume needs no label"));
             if (spec.hasReplicatedJob()) {
                 throw invalid(target, "a job cannot own a host path; label a service that mounts it");
             } else if (!MountLabels.isReplaceable(mount.getSource())) {

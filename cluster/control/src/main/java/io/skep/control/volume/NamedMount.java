@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A mount of a local named volume whose name is the same on every node and for every task of a slot. Only these can be
  * pinned. The anonymous volumes of a slot count too, with the names that {@link AnonymousVolumes} gives them, and so do
- * the binds and image volumes that {@link BackupMounts} lists.
+ * the binds and image volumes that {@link BackupMounts} and {@link ManagedBinds} list.
  *
  * @param name the volume's name, with its templates expanded
  * @param perSlot whether each slot has its own volume
@@ -62,7 +62,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
                 found.add(named);
             }
         }
-        if (slot != 0 && service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())) {
+        if (slot != 0 && BackupMountPinner.isLabelled(service)) {
             BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
             spec.getContainer().getMountsList().stream()
                     .filter(mount ->

@@ -476,7 +476,7 @@ final class StackHistoryTest {
         b.checkpoints.clear();
         finish(rollBack(true), Phase.SUCCEEDED);
         assertThat(last().getVolumesList()).isEmpty();
-        assertThat(UpdateText.keptVolumes(last())).isEmpty();
+        assertThat(UpdateText.keptVolumes(cluster.state(), last())).isEmpty();
         assertThat(last().getNotesList()).singleElement().asString().startsWith("not restored: shop_a, shop_b;");
     }
 

@@ -287,7 +287,7 @@ public final class StackUpdateEndpoints {
                 update.getKeptReason(),
                 update.getNotesList(),
                 update.getVolumesList(),
-                UpdateText.keptVolumes(update),
+                UpdateText.keptVolumes(state, update),
                 KeptCopies.exists(update),
                 update.getCopyEnd(),
                 CopyEndCode.ofStored(update.getCopyEnd()),

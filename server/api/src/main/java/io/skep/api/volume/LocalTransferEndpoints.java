@@ -40,6 +40,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +77,7 @@ final class LocalTransferEndpoints {
                 LocalVolumeCalls.EXPORT,
                 Router.InputMode.CONNECTION,
                 call -> send(ClusterVolumeEndpoints.name(call), call.query()));
+        router.add(LocalVolumeCalls.EXPORT_HOST_PATH, Router.InputMode.CONNECTION, call -> sendHostPath(call.query()));
     }
 
     private Reply receive(String name, VolumeImportQuery query) throws IOException {
@@ -172,11 +174,45 @@ final class LocalTransferEndpoints {
         if (VolumeGeneration.hasLostData(volume)) {
             throw EngineException.notFound("the data directory of volume " + name + " is missing on its node");
         }
-        Path data = Path.of(volume.getMountpoint());
-        Path kept = query.replace() ? setAside(query.path(), engine) : null;
-        Path target = query.path().isEmpty() ? null : target(query.path(), data);
-        List<ContainerRecord> writers =
-                new VolumeUsers(engine.containers(), engine.volumes()).running(name, MountPoint::getWritable);
+        return sendTree(
+                Path.of(volume.getMountpoint()),
+                query.path(),
+                query.replace(),
+                new VolumeUsers(engine.containers(), engine.volumes()).running(name, MountPoint::getWritable));
+    }
+
+    private Reply sendHostPath(LocalVolumeCalls.HostPathExportQuery query) throws IOException {
+        Engine engine = engineProvider.engine();
+        Path data = source(query.source(), engine);
+        if (VolumeStaging.isEmpty(data)) {
+            throw EngineException.conflict(query.source() + " has no files; check that its disk is mounted");
+        }
+        if (query.replace() && Files.exists(absolute(query.path()))) {
+            Path target = absolute(query.path()).toRealPath();
+            if (data.startsWith(target) || target.startsWith(data)) {
+                throw EngineException.invalid(
+                        query.path() + " overlaps with " + query.source() + "; choose another directory");
+            }
+        }
+        return sendTree(data, query.path(), query.replace(), users(engine, query.source(), MountPoint::getWritable));
+    }
+
+    /** Returns the running containers with a matching bind of a path, or of one below it. */
+    private static List<ContainerRecord> users(Engine engine, String path, Predicate<MountPoint> wanted) {
+        return engine.containers().all().stream()
+                .map(Container::record)
+                .filter(record -> VolumeUsers.isRunning(record)
+                        && record.getMountsList().stream()
+                                .anyMatch(mount -> mount.getType().equals("bind")
+                                        && wanted.test(mount)
+                                        && FileNames.path(mount.getSource()).startsWith(absolute(path))))
+                .toList();
+    }
+
+    private Reply sendTree(Path data, String path, boolean replace, List<ContainerRecord> writers) throws IOException {
+        Engine engine = engineProvider.engine();
+        Path kept = replace ? setAside(path, engine) : null;
+        Path target = path.isEmpty() ? null : target(path, data);
         return transfer(target == null ? new Object() : target, session -> {
             if (kept != null) {
                 session.warn("the former content of the directory is kept as " + kept);
@@ -193,7 +229,7 @@ final class LocalTransferEndpoints {
             }
             try (var _ = engine.volumes().replicas().users().enter(data);
                     TreeSender sender = new TreeSender(
-                            new TreeMap<>(Map.of(TREE, data)),
+                            new TreeMap<>(Map.of(TREE, data.resolve("."))),
                             engine.volumes().staging().scratch(engine.settings().execRoot()),
                             InstantSource.system(),
                             session.input(),
@@ -225,15 +261,10 @@ final class LocalTransferEndpoints {
                 return null;
             }
         }
-        for (Container container : engine.containers().all()) {
-            ContainerRecord record = container.record();
-            if (VolumeUsers.isRunning(record)
-                    && record.getMountsList().stream()
-                            .anyMatch(mount -> mount.getType().equals("bind")
-                                    && FileNames.path(mount.getSource()).startsWith(absolute(path)))) {
-                throw EngineException.conflict(
-                        path + " is in use by container " + VolumeUsers.name(record) + "; stop it first");
-            }
+        List<ContainerRecord> users = users(engine, path, _ -> true);
+        if (!users.isEmpty()) {
+            throw EngineException.conflict(
+                    path + " is in use by container " + VolumeUsers.name(users.getFirst()) + "; stop it first");
         }
         Path kept = real.resolveSibling(real.getFileName() + SharedDataSwap.replacedSuffix());
         try {

@@ -20,6 +20,7 @@ import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.ShellWords;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.Replicas;
@@ -27,6 +28,7 @@ import io.skep.control.volume.VolumeRecords;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Command;
@@ -140,7 +142,6 @@ final class VolumeTransferEndpoints {
 
     private Plan planExport(String name, VolumeExportQuery query) throws InterruptedException {
         ClusterState state = StoppingTasks.await(clusterProvider.cluster(), name, query.path());
-        requireNoBind(state, name);
         Node node = namedOrOwner(query.node(), query.path(), state, name);
         if (node == null) {
             node = onlyHolder(state, name);
@@ -153,6 +154,17 @@ final class VolumeTransferEndpoints {
                     409,
                     "the data of volume " + name + " is on node " + VolumeRecords.ownerName(state, volume)
                             + "; export it to a directory of that node, or without --node to this computer");
+        }
+        if (volume != null && !volume.getHostPath().isEmpty()) {
+            if (NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES) {
+                requireNoBind(state, name);
+            }
+            return new Plan(
+                    node,
+                    LocalVolumeCalls.EXPORT_HOST_PATH
+                            .at(name)
+                            .withQuery(new LocalVolumeCalls.HostPathExportQuery(
+                                    volume.getHostPath(), query.path(), query.replace())));
         }
         return new Plan(
                 node,

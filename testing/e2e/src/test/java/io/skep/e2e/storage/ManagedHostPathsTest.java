@@ -122,7 +122,7 @@ class ManagedHostPathsTest {
         manager.skep("volume", "export", disk + "/usb", exported.toString()).expect();
         assertThat(exported.resolve("log")).hasContent("1\n3\nmoved");
 
-        manager.skep("stack", "rm", "--volumes", "--force", "shop").expect();
+        manager.skep("stack", "rm", "--volumes", "--yes", "shop").expect();
         for (LabHost host : lab.hosts()) {
             assertThat(onDisk(host, "tail -qn1 app/db/log usb/log file")).isEqualTo("moved\nmoved\nmoved");
             Await.untilEquals(

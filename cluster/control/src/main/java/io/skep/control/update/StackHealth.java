@@ -2,6 +2,8 @@ package io.skep.control.update;
 
 import io.skep.apitypes.stack.DeploymentProgress.ProblemCode;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.ActivityKind;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.dependency.DependencyStartup;
 import io.skep.control.model.ComposeBehaviour;
@@ -9,10 +11,7 @@ import io.skep.control.model.HealthChecks;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.Replicas;
-import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
-import io.skep.control.volume.VolumeRenames;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
@@ -223,14 +222,14 @@ final class StackHealth {
                 && (all.contains(verdict(needed)) || verdict(needed).isStarting());
     }
 
+    /** A move that waits for a node counts too, but nothing on a volume that this update has reserved. */
     private boolean awaitsData(Service service) {
+        Activities activities = new Activities(state);
         return VolumeRecords.mounts(state, service).stream()
-                .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
-                .anyMatch(volume -> VolumeJobs.isActive(volume)
-                        || VolumeRenames.isActive(volume)
-                        || Replicas.isConverting(volume)
-                        // A move waits for the update that has reserved its volume.
-                        || (VolumeRecords.isMoving(volume) && !VolumeRecords.isReserved(volume)));
+                .filter(mount -> !update.getVolumesList().contains(mount.name()))
+                .flatMap(mount -> activities.on(mount.name()).stream())
+                .anyMatch(activity -> activity.kind() != ActivityKind.RUN
+                        && (!activity.waiting() || activity.kind() == ActivityKind.MOVE));
     }
 
     private static String cause(Service service, Task task) {

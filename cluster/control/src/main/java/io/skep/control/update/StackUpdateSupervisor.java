@@ -48,8 +48,8 @@ public final class StackUpdateSupervisor implements Loop {
             NodeLiveness liveness,
             UnlockedCommands commands,
             Consumer<VolumeSurvey> surveys) {
-        this.leader =
-                new UpdateStep.Leader(now, new StackSpecs(ids, commands), new StackTasks(slots), liveness, surveys);
+        this.leader = new UpdateStep.Leader(
+                now, new StackSpecs(ids, commands), new StackTasks(slots), liveness, surveys, new HeldTime());
         this.objects = new StackObjects(commands);
         this.reaper = new HistoryReaper(state);
         this.recheckAt = now;
@@ -70,6 +70,9 @@ public final class StackUpdateSupervisor implements Loop {
         reaper.observe(event, state);
         if (event.object() instanceof StackUpdate update) {
             track(state, update);
+            if (update.hasFinishedAt()) {
+                leader.heldTime().forget(update);
+            }
             if (update.hasFinishedAt()
                     && update.getRequest().hasObjects()
                     && event.before() instanceof StackUpdate last

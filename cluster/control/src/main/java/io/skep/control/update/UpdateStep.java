@@ -66,7 +66,8 @@ final class UpdateStep {
             StackSpecs specs,
             StackTasks tasks,
             NodeLiveness liveness,
-            Consumer<VolumeSurvey> surveys) {}
+            Consumer<VolumeSurvey> surveys,
+            HeldTime heldTime) {}
 
     private final Leader leader;
     private final Transaction transaction;
@@ -76,6 +77,7 @@ final class UpdateStep {
     private final StackUpdate.Builder next;
     private final List<Service> services;
     private final StackHealth health;
+    private final Duration held;
 
     UpdateStep(Leader leader, Transaction transaction, Instant now, StackUpdate update) {
         this.leader = leader;
@@ -85,6 +87,7 @@ final class UpdateStep {
         this.update = update;
         this.next = update.toBuilder();
         this.services = StackUpdates.services(state, update.getStack());
+        this.held = leader.heldTime().measure(state, update, services, now);
         this.health = new StackHealth(
                 state,
                 update,
@@ -245,10 +248,11 @@ final class UpdateStep {
                 problem(name -> judged.contains(name) || (update.getProtectsData() && wasHealthy(name)));
         if (problem == null && complete) {
             UpdateRecords.finish(transaction, now, next.addAllNotes(health.portWarnings(services)), Phase.SUCCEEDED);
-        } else if (problem != null && ((problem.fatal() && !awaitsJob()) || exceeds(timeout()))) {
+        } else if (problem != null
+                && ((problem.fatal() && !awaitsJob()) || exceeds(timeout().plus(held)))) {
             next.setFailedService(problem.service()).setFailedTaskId(problem.taskId());
             fail(describe(problem));
-        } else if (exceeds(timeout())) {
+        } else if (exceeds(timeout().plus(held))) {
             fail("its services wait for each other (timed out after "
                     + timeout().toSeconds() + " s)");
         } else if (!update.getRequest().getPlain()) {
@@ -316,7 +320,7 @@ final class UpdateStep {
         StackHealth.Problem problem = problem(name -> (undone && update.getProtectsData())
                 || (wasHealthy(name)
                         && (update.getProtectsData() || update.getAppliedList().contains(name))));
-        if (problem == null || problem.fatal() || exceeds(timeout())) {
+        if (problem == null || problem.fatal() || exceeds(timeout().plus(held))) {
             next.setRestartError(problem == null ? "" : describe(problem));
             UpdateRecords.finish(
                     transaction,

@@ -11,6 +11,9 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
+import io.skep.control.activity.ActivityLeases;
 import io.skep.control.explain.CallerHints;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explainer;
@@ -593,6 +596,33 @@ final class StackUpdateTest {
         oneOff.getChangeOneOffTaskBuilder().setRemove(task);
         run(oneOff);
         reach(Phase.SUCCEEDED);
+    }
+
+    @Test
+    void aHoldDoesNotCountAgainstAPlainDeployment() {
+        Command.Builder lease = Command.newBuilder();
+        lease.getChangeActivityBuilder()
+                .setBegin(ActivityLeases.request(Activity.of(ActivityKind.IMPORT, "shop_data")));
+        run(lease);
+        String id = cluster.state().activityLeases().values().iterator().next().getId();
+        lease.getChangeActivityBuilder().setHold(id);
+        run(lease);
+        Command.Builder plain = start(db("app:2"));
+        plain.getChangeStackUpdateBuilder()
+                .getStartBuilder()
+                .setPlain(true)
+                .getTimeoutBuilder()
+                .setSeconds(30);
+        run(plain);
+
+        lease.getChangeActivityBuilder().setRenew(id);
+        for (int i = 0; i < 10; i++) {
+            pass(10);
+            run(lease);
+        }
+        pass(60);
+
+        assertThat(update().getPhase()).isEqualTo(Phase.SUCCEEDED);
     }
 
     @Test

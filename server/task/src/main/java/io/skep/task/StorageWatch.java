@@ -88,6 +88,15 @@ final class StorageWatch {
         return report;
     }
 
+    /** Returns whether a local host path is still empty. Until its first file is reported, the task may fail over. */
+    boolean awaitsFirstFile() {
+        return mounts.stream()
+                .map(mount -> mount.result)
+                .anyMatch(result -> result.isEmpty()
+                        && result.state() != null
+                        && !result.state().getShared());
+    }
+
     /** Lets the task wait unless its host paths have their data. */
     void requireData(Task task) throws TaskFailure, InterruptedException {
         Map<String, HostPathState> states = new TreeMap<>();

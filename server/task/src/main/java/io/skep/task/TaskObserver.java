@@ -109,13 +109,29 @@ final class TaskObserver {
         if (run.pid() != before.pid()) {
             filter.restarted(age);
         }
-        if (!run.equals(before) || now - dueNanos >= 0) {
+        boolean due = !run.equals(before) || now - dueNanos >= 0;
+        if (due) {
             observe(task, age);
             Duration starting = hasClients && !filter.hasServed() ? TaskPorts.STARTUP_MAX : STARTING;
             boolean unsettled = filter.isUndecided() || age.compareTo(starting) < 0;
             dueNanos = next(System.nanoTime(), unsettled ? SHORT_PERIOD : PERIOD);
         }
-        return dueNanos - System.nanoTime();
+        if (due || storage.awaitsFirstFile()) {
+            observeStorage(task);
+        }
+        now = System.nanoTime();
+        return storage.awaitsFirstFile() ? Math.min(dueNanos - now, next(now, SHORT_PERIOD) - now) : dueNanos - now;
+    }
+
+    private void observeStorage(Task task) throws InterruptedException {
+        try {
+            if (storage.poll(task, container)) {
+                onChange.run();
+            }
+        } catch (RuntimeException e) {
+            // It would otherwise end the task.
+            LOG.error("internal error while checking the mounts of a task: task.id={}", task.getId(), e);
+        }
     }
 
     /** All tasks are due at the same moments, so that an idle node wakes once for all of them. */
@@ -126,9 +142,6 @@ final class TaskObserver {
     private void observe(Task task, Duration age) throws InterruptedException {
         TaskCheck.Result result;
         try {
-            if (storage.poll(task, container)) {
-                onChange.run();
-            }
             result = check.run(task);
         } catch (IOException | EngineException e) {
             LOG.debug("failed to check task: task.id={}: {}", task.getId(), e.getMessage());

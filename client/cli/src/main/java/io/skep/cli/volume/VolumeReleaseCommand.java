@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "release",
         description = {
-            "Let the tasks of a volume or host path start on another node, without its data.",
+            "Let the tasks of a volume or host path start without its data, also on another node.",
             "The old data is not deleted: \"skep volume adopt\" returns to a volume."
         },
         footer = "skep volume release shop_data",

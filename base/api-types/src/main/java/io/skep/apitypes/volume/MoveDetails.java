@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param progress of the copy
  * @param hostPaths the paths of those volumes that are host paths, by name; the source keeps these for good
  * @param setAside where the target keeps earlier files of the host paths
- * @param warnings what does not move with the volumes
+ * @param warnings what does not move with the volumes, and risks such as another CPU architecture
  */
 public record MoveDetails(
         @OmitEmpty String version,

@@ -128,18 +128,6 @@ public final class BackupLabels {
                 .toList();
     }
 
-    /** Whether the labels of a service say that the data at a mount target needs neither backup nor rollback. */
-    public static boolean isDisposable(Service service, String target) {
-        return mode(service).equals("off")
-                || disposableTargets(service.getSpec()).contains(cleanPath(target));
-    }
-
-    /** Whether the volume labels of a mount declare that its data needs no backup. */
-    public static boolean isDisposable(Mount mount) {
-        return NamedMount.label(mount).equals(NamedMount.EPHEMERAL)
-                || value(mount.getVolumeOptions().getLabelsMap()).equals("off");
-    }
-
     /** Removes repeated and trailing slashes. */
     public static String cleanPath(String path) {
         return path.replaceAll("/+", "/").replaceFirst("(?<=.)/$", "");

@@ -29,14 +29,17 @@ public final class MoveTargets {
         this.check = check;
     }
 
-    /** Returns the risks of a move that has started. Reads all services. */
+    /** Returns the risks of a move; once it has completed, only that of its architecture. Reads all services. */
     public static List<String> warnings(ClusterState state, VolumeMove move, MoveTargetCheck check) {
+        if (move.getPhase() == VolumeMove.Phase.FAILED || move.getPhase() == VolumeMove.Phase.CANCELLED) {
+            return List.of();
+        }
         Node target = state.nodes().get(move.getTargetId());
         List<VolumeRecord> volumes = Move.records(state, move);
         List<String> warnings = new ArrayList<>();
         Stream.ofNullable(DataArchitecture.warning(state, move.getSourceId(), move.getTargetId()))
                 .forEach(warnings::add);
-        if (target != null && !volumes.isEmpty()) {
+        if (target != null && volumes.stream().anyMatch(VolumeRecords::isMoving)) {
             VolumeGroup group = new VolumeGroup.Finder(state).of(volumes);
             warnings.addAll(new MoveTargets(state, group, new IdleUsers(state), check).drawbacks(target));
         }

@@ -73,7 +73,7 @@ public final class ReplicaSupervisor implements Loop {
         }
         Event<Node> node = event.as(Kind.NODE);
         urgent |= node != null && Nodes.affectsPlacement(node);
-        stale |= event.kind() == Kind.SERVICE || Activities.mayChange(event);
+        stale |= event.kind() == Kind.SERVICE || event.kind() == Kind.DATA || Activities.mayChange(event);
         if (event.object() instanceof Task task && (event.after() == null || TaskStates.isTerminal(task))) {
             // It frees resources.
             stale = true;

@@ -9,8 +9,10 @@ import io.skep.apitypes.volume.MoveDetails;
 import io.skep.apitypes.volume.VolumeMoveRoutes;
 import io.skep.common.Times;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.scheduler.NodeFit;
 import io.skep.control.update.StrandedCopies;
 import io.skep.control.volume.MoveStatus;
+import io.skep.control.volume.MoveTargets;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -122,6 +124,9 @@ final class VolumeMoveEndpoints {
                         .filter(volume -> !volume.getHostPath().isEmpty())
                         .collect(Collectors.toMap(VolumeRecord::getName, VolumeRecord::getHostPath)),
                 move.getSetAsideList(),
-                StrandedCopies.warnings(state, move));
+                Stream.concat(
+                                MoveTargets.warnings(state, move, NodeFit.RULES).stream(),
+                                StrandedCopies.warnings(state, move).stream())
+                        .toList());
     }
 }

@@ -55,10 +55,16 @@ class StoppedServiceDrainTest {
                 .containsPattern("data1 +pinned +moves +" + manager.name());
         assertThat(manager.skep("node", "drain", worker.name()).expect())
                 .contains("data1 of db moves to " + manager.name(), worker.name() + ": drained");
-        worker.powerOff();
+        assertThat(manager.skep("node", "preview-drain", worker.name()).expect())
+                .doesNotContain("data1");
 
         manager.skep("start", "db").expect();
         assertThat(writer.assertNothingLost(manager)).isEqualTo(manager);
+
+        manager.skep("node", "resume", worker.name()).expect();
+        assertThat(manager.skep("volume", "move", "--detach", "data1", "--to", worker.name())
+                        .err())
+                .contains("WARNING", "of service db is not pinned, and stays behind");
     }
 
     @Test

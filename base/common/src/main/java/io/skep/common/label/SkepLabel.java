@@ -233,7 +233,7 @@ public enum SkepLabel {
             7,
             OPERATOR,
             "mount targets, separated by commas",
-            "treats these binds [like pinned volumes](../guides/storage.md#absolute-bind-mounts): backed up, copied by"
+            "treats these binds [like pinned volumes](../guides/storage.md#host-paths-as-volumes): backed up, copied by"
                     + " safe updates and moved by drains"),
     FILES(
             "io.skep.files",

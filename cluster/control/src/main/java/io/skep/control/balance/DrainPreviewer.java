@@ -1,6 +1,7 @@
 package io.skep.control.balance;
 
 import io.skep.common.HumanDuration;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.balance.DrainPreview.Action;
 import io.skep.control.balance.DrainPreview.DataOutcome;
 import io.skep.control.balance.DrainPreview.TaskOutcome;
@@ -209,7 +210,8 @@ public final class DrainPreviewer {
             return new DataOutcome(data, !targetId.isEmpty(), targetId, reason, services);
         }
         String reason = switch (data.kind()) {
-            case HOST -> "it is a path on the host";
+            case HOST ->
+                "it is a path on the host; to move it, list its mount in the label " + SkepLabel.DATA_MOUNTS.key();
             case LOCAL -> "it is not pinned, so a replacement finds another volume or an empty one";
             case PINNED, SHARED, REMOTE -> "it is on the cluster file system";
         };

@@ -210,7 +210,11 @@ public final class BindPlacement {
                         SUBJECT + path + " was created on node " + names(creators) + ", which cannot run this task now",
                         List.of(
                                 new Hint("make that node available", ""),
-                                new Hint("copy the data to another node and constrain the service to it", "")));
+                                new Hint(
+                                        "copy the data to another node and constrain the service to it;"
+                                                + " Skep moves it if the label " + SkepLabel.DATA_MOUNTS.key()
+                                                + " lists the mount",
+                                        "")));
             }
         }
         return null;

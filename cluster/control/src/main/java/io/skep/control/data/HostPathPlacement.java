@@ -3,6 +3,7 @@ package io.skep.control.data;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
@@ -91,7 +92,10 @@ record HostPathPlacement(ClusterState state, HostPathMount mount, DataRecord dat
                         + ", and no other suitable node is known to have any there",
                 List.of(
                         new Hint(missing ? "check that its disk is mounted" : "make that node available", ""),
-                        new Hint("copy the files to another node", ""),
+                        new Hint(
+                                "copy the files to another node; Skep moves them if the label "
+                                        + SkepLabel.DATA_MOUNTS.key() + " lists the mount",
+                                ""),
                         new Hint("start without that data", "skep volume release " + ShellWords.quote(mount.path()))));
     }
 }

@@ -3,13 +3,16 @@ package io.skep.control.explain;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.BackupMounts;
+import io.skep.control.volume.ManagedBinds;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
+import io.skep.wire.Annotations;
 import io.skep.wire.Service;
 import io.skep.wire.VolumeRecord;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Finds the volumes that a change of a service takes out of the backups. */
@@ -30,12 +33,22 @@ public final class BackupExclusions {
         if (former == null) {
             return Stream.empty();
         }
-        return BackupMounts.targets(former.getSpec().getAnnotations()).stream()
-                .filter(target -> !BackupMounts.lists(service.getSpec().getAnnotations(), target))
-                .limit(WARNINGS_MAX)
-                .map(target -> target + " is no longer in the label " + SkepLabel.BACKUP_MOUNTS.key()
-                        + ": a bind there leaves the backups, and the next task"
-                        + " starts without the data of an image's volume. Add it again if its data matters");
+        Annotations was = former.getSpec().getAnnotations();
+        Annotations now = service.getSpec().getAnnotations();
+        Predicate<String> dropped = target -> !BackupMounts.lists(now, target) && !ManagedBinds.lists(now, target);
+        return Stream.concat(
+                        BackupMounts.targets(was).stream()
+                                .filter(dropped)
+                                .map(
+                                        target -> target + " is no longer in the label " + SkepLabel.BACKUP_MOUNTS.key()
+                                                + ": a bind there leaves the backups, and the next task"
+                                                + " starts without the data of an image's volume. Add it again if its data matters"),
+                        ManagedBinds.targets(was).stream()
+                                .filter(dropped)
+                                .map(target -> target + " is no longer in the label " + SkepLabel.DATA_MOUNTS.key()
+                                        + ": its host path is no longer pinned or backed up, and earlier updates"
+                                        + " cannot be rolled back with their data. Add it again if its data matters"))
+                .limit(WARNINGS_MAX);
     }
 
     private static List<String> switchedOff(ClusterState before, ClusterState after, Service service) {

@@ -224,9 +224,13 @@ public final class DataFindings {
                 : (nodes.size() == 1 ? "node " : "nodes ") + String.join(", ", nodes);
     }
 
-    private static Hint remove(String source, String options) {
+    private Hint remove(String source, String options) {
+        VolumeRecord volume = state.volumes().get(source);
         return new Hint(
-                DataRecords.isHostPath(source) ? "or forget it, which keeps the files" : "or delete it",
+                DataRecords.isHostPath(source)
+                                || (volume != null && !volume.getHostPath().isEmpty())
+                        ? "or forget it, which keeps the files"
+                        : "or delete it",
                 "skep volume rm " + ShellWords.quote(source) + options);
     }
 

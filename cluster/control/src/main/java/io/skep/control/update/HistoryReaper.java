@@ -16,6 +16,7 @@ import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Direct;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -79,6 +80,10 @@ final class HistoryReaper implements Loop {
                 && event.before() instanceof Service service
                 && state.stackUpdates().size() > 0) {
             toCheck.add(StackUpdates.stackOf(service));
+        } else if (event.after() == null
+                && event.before() instanceof VolumeRecord volume
+                && state.stackUpdates().size() > 0) {
+            toCheck.add(volume.getStack());
         }
     }
 
@@ -116,6 +121,9 @@ final class HistoryReaper implements Loop {
             history.entries().forEach(update -> transaction.remove(Kind.STACK_UPDATE, update.getId()));
             return;
         }
+        if (removed) {
+            discardUnusable(transaction, stack);
+        }
         StackUpdate latest = history.latest();
         if (DirectChanges.mayLag(latest)
                 && (removed
@@ -123,6 +131,21 @@ final class HistoryReaper implements Loop {
             DirectChanges.complete(transaction, state, latest);
         }
         trim(transaction, now, new StackHistory(transaction.state(), stack), removed);
+    }
+
+    /**
+     * The copy of a volume is deleted with it. That of a host path would stay, although no listing shows it any more.
+     */
+    private static void discardUnusable(Transaction transaction, String stack) {
+        ClusterState state = transaction.state();
+        for (StackUpdate update : newest(new StackHistory(state, stack), KeptCopies::exists)) {
+            if (!KeptCopies.isRestorable(state, update)
+                    && KeptCopies.works(update, Copy.COMPLETE)
+                            .flatMap(work -> work.getVolumesList().stream())
+                            .anyMatch(claim -> !claim.getHostPath().isEmpty())) {
+                KeptCopies.discard(transaction, update, CopyEndCode.DELETED.stored("with its stack"));
+            }
+        }
     }
 
     private void expire(Transaction transaction, Instant now, List<StackUpdate> updates, int limit) {

@@ -62,7 +62,9 @@ final class MountFindings {
                         FindingCode.MOUNT_READ_ONLY,
                         service,
                         "the file system of " + mount + " has turned read-only",
-                        new Hint("check the node's kernel log, repair the file system, and mount it for writing", ""),
+                        new Hint(
+                                "check the node's kernel log, repair the file system, mount it for writing, and start a new task",
+                                restart),
                         new Hint("if that is intended, make the service's mount read-only", ""));
             case UNAVAILABLE ->
                 warning(

@@ -137,6 +137,7 @@ class HostPathFaultsTest {
         awaitStatus("/locked" + node + "has turned read-only");
         shell(manager, "rm bytes/* inodes/*; mount -o remount,rw locked");
         inTask("faults_typo", "touch /dta/file");
+        manager.skep("restart", "faults_app").expect();
         Await.until("the findings are gone", LabSwarm.SOON, () -> !status().contains(node), this::status);
         manager.docker("stack", "rm", "faults").expect();
     }

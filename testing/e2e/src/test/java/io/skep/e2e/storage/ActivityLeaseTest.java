@@ -111,6 +111,7 @@ class ActivityLeaseTest {
                         "create",
                         "--no-resolve-image",
                         "--name=db",
+                        "--constraint=node.hostname!=" + leader.name(),
                         "--stop-signal=SIGKILL",
                         "--entrypoint=env",
                         "--mount=src=data,dst=/data,volume-label=io.skep.volume=pinned",

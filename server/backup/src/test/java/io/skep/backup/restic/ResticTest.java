@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -177,6 +178,21 @@ final class ResticTest {
                 assertThat(snapshot.tag()).isEqualTo("volume=a");
                 assertThat(snapshot.number()).isEqualTo(7);
             });
+        }
+    }
+
+    @Test
+    void aSlowUploadIsNoStall() throws Exception {
+        Path data = Files.createDirectories(root.resolve("volume/_data"));
+        byte[] bytes = new byte[1 << 20];
+        new Random(1).nextBytes(bytes);
+        Files.write(data.resolve("db"), bytes);
+        try (Restic restic = new Restic(localRepository(), directories())) {
+            restic.setStallLimit(Duration.ofSeconds(10));
+            // The file is read at once, and its upload then takes 15 s.
+            assertThat(restic.backUp(data, "one", "volume=a", TIMEOUT, "--limit-upload=64")
+                            .complete())
+                    .isTrue();
         }
     }
 

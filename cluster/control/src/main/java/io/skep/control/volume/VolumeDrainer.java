@@ -175,7 +175,7 @@ public final class VolumeDrainer implements Loop {
         }
     }
 
-    /** The docker CLI and the dashboard drain a node without a preview. */
+    /** The docker CLI drains a node without a preview. */
     private static void warnOfArchitecture(Transaction transaction, Instant now, VolumeGroup group, Node target) {
         String warning = DataArchitecture.warning(transaction.state(), group.sourceId(), target.getId());
         String name = group.volumes().getFirst().getName();

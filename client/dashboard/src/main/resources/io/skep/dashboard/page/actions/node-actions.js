@@ -38,13 +38,14 @@ const outcome = (tone, title, noun, items) => items.length > 0 && notice(tone,
     items.length > NAMES_MAX && h('li', {}, `and ${items.length - NAMES_MAX} more`)));
 
 /** @param {Api.DrainPlan} plan */
-function drainPreview({ Tasks, Volumes }) {
+function drainPreview({ Tasks, Volumes, Warnings }) {
   /** @param {'warning' | 'busy'} tone */
   const tasks = (tone) => OUTCOMES.filter((entry) => entry.tone === tone)
     .map(({ action, title }) => outcome(tone, title, 'task', Tasks.filter((task) => task.Action === action)));
   return [
     Tasks.length === 0 && h('p', {}, 'The node runs no tasks.'),
     tasks('warning'),
+    outcome('warning', 'Risks of the moves', 'warning', Warnings.map((Name) => ({ Name }))),
     outcome('warning', 'Data left on this node', 'mount', Volumes.filter((volume) => !volume.Moves && volume.Kind !== 'shared')),
     tasks('busy'),
     outcome('busy', 'Data moved', 'volume', Volumes.filter((volume) => volume.Moves)),

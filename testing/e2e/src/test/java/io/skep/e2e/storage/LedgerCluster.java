@@ -74,16 +74,21 @@ final class LedgerCluster {
         LabHost first = lab.host(1);
         first.skep("stack", "deploy", "--resolve-image=never", "-c", APPLICATION + "/compose.yaml", "ledger")
                 .expect();
+        configureBackups();
+        // A state backup lacks the shipped files, so a restore loads them from the repository.
+        first.skep("backup", "run").expect();
+    }
+
+    void configureBackups() {
         write(password(), "correct horse battery");
-        first.skep(
+        lab.host(1)
+                .skep(
                         "backup",
                         "configure",
                         "--repository=" + lab.state() + "/repository",
                         "--password-file=" + password(),
                         "--every=0")
                 .expect();
-        // A state backup lacks the shipped files, so a restore loads them from the repository.
-        first.skep("backup", "run").expect();
     }
 
     Lab lab() {

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -22,10 +23,13 @@ import java.util.stream.Stream;
 final class LedgerOwner {
     static final String STACK = "ledger";
 
+    /** The exit status given to a command that has not ended in time. */
+    static final int TIMED_OUT = -1;
+
     private final LedgerCluster cluster;
     private final Consumer<String> log;
     private final Path file;
-    private final Set<LabHost> off = new HashSet<>();
+    private final Set<LabHost> off = ConcurrentHashMap.newKeySet();
     private final Set<LabHost> drained = new HashSet<>();
     private String volume = "data";
     private int revision;
@@ -47,6 +51,7 @@ final class LedgerOwner {
         skep("proxy", "up", "--lan-domain=home").expect();
         skep("stack", "deploy", "--quiet", "--resolve-image=never", "-c", file.toString(), STACK)
                 .expect();
+        cluster.configureBackups();
         return Files.writeString(
                 cluster.lab().state().resolve("proxy-ca.pem"),
                 Await.untilPrints(() -> manager().skep("proxy", "ca"), "BEGIN CERTIFICATE"));
@@ -58,7 +63,7 @@ final class LedgerOwner {
     }
 
     /** Edits the Compose file. The next deployment replaces all tasks. */
-    void useVolume(String key) {
+    synchronized void useVolume(String key) {
         volume = key;
         try {
             Files.writeString(file, composeFile(++revision, key));
@@ -97,6 +102,32 @@ final class LedgerOwner {
 
     Shell.Result deployWithSkep() {
         return skep("stack", "deploy", "--detach", "--resolve-image=never", "-c", file.toString(), STACK);
+    }
+
+    /** Replaces all tasks, and waits for the verdict. */
+    Shell.Result deployNewVersion(String... flags) {
+        useVolume(volume);
+        return skep(Stream.concat(
+                        Stream.of("stack", "deploy", "--quiet", "--resolve-image=never", "-c", file.toString(), STACK),
+                        Stream.of(flags))
+                .toArray(String[]::new));
+    }
+
+    void backUp(String name) {
+        skep("backup", "run", name).expect();
+    }
+
+    boolean isUnpinned() {
+        return manager()
+                .skep("volume", "ls")
+                .out()
+                .lines()
+                .noneMatch(line -> line.matches(STACK + "_" + volume + " +pinned .*"));
+    }
+
+    /** Returns whether {@code skep status} shows an operation that runs or waits. */
+    boolean hasActivity() {
+        return manager().skep("status", "--format=json").out().contains("\"Operations\":[{");
     }
 
     Shell.Result deployWithDocker() {
@@ -141,7 +172,7 @@ final class LedgerOwner {
         try {
             result = command.get();
         } catch (AssertionError timeout) {
-            result = new Shell.Result(List.of(arguments), 1, "", String.valueOf(timeout.getMessage()));
+            result = new Shell.Result(List.of(arguments), TIMED_OUT, "", String.valueOf(timeout.getMessage()));
         }
         log.accept(("  " + program + " " + String.join(" ", arguments)
                         + (result.status() == 0 ? "" : " (exit status " + result.status() + ")") + "\n"

@@ -1,6 +1,8 @@
 package io.skep.e2e.storage;
 
+import io.skep.control.activity.ActivityKind;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -9,7 +11,8 @@ import java.util.stream.Stream;
 /**
  * Something that an owner does to {@code apps/ledger}, with a name such as {@code pause:web} or {@code power-cut}.
  *
- * @param variant a service, whose containers or node it concerns; or the program that deploys; or empty
+ * @param variant a service, whose containers or node it concerns; or the program that deploys; or an
+ *     {@link ActivityKind}; or empty
  */
 record OwnerAction(Kind kind, String variant) {
     static final List<OwnerAction> ALL = Stream.of(Kind.values())
@@ -35,6 +38,8 @@ record OwnerAction(Kind kind, String variant) {
         REBOOT,
         NODE_OFF,
         POWER_CUT,
+        /** One of {@link DataOperations}. */
+        DATA,
         /** This kind and the following ones deploy the Compose file. */
         DEPLOY,
         REMOVE_AND_DEPLOY,
@@ -48,6 +53,8 @@ record OwnerAction(Kind kind, String variant) {
         private List<String> variants() {
             return switch (this) {
                 case DISCONNECT_INGRESS, SCALE, WRONG_PROXY_PORT, POWER_CUT, PRUNE -> List.of("");
+                case DATA ->
+                    Stream.of(ActivityKind.values()).map(OwnerAction::word).toList();
                 default -> deploys() ? List.of("skep", "docker") : List.of("web", "database");
             };
         }
@@ -59,7 +66,30 @@ record OwnerAction(Kind kind, String variant) {
 
     /** Two edits of the Compose file at once would leave it open which rows must survive. */
     boolean canPairWith(OwnerAction other) {
-        return !equals(other) && !(kind.deploys() && other.kind.deploys());
+        return !equals(other) && !(changesStack() && other.changesStack() && !(isOnData() && other.isOnData()));
+    }
+
+    private boolean changesStack() {
+        return kind.deploys()
+                || (isOnData()
+                        && EnumSet.of(
+                                        ActivityKind.RENAME,
+                                        ActivityKind.REMOVAL,
+                                        ActivityKind.SAFE_UPDATE,
+                                        ActivityKind.DEPLOYMENT)
+                                .contains(activity()));
+    }
+
+    boolean isOnData() {
+        return kind == Kind.DATA;
+    }
+
+    ActivityKind activity() {
+        return ActivityKind.valueOf(variant.toUpperCase(Locale.ROOT).replace('-', '_'));
+    }
+
+    private static String word(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** Parses rounds that are separated by commas; {@code +} joins the actions of one round. */
@@ -84,6 +114,6 @@ record OwnerAction(Kind kind, String variant) {
 
     @Override
     public String toString() {
-        return kind.name().toLowerCase(Locale.ROOT).replace('_', '-') + (variant.isEmpty() ? "" : ":" + variant);
+        return word(kind) + (variant.isEmpty() ? "" : ":" + variant);
     }
 }

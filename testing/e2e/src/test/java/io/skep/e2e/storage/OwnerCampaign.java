@@ -27,6 +27,7 @@ final class OwnerCampaign {
     private final LedgerCluster cluster;
     private final LedgerOwner owner;
     private final OwnerChecks checks;
+    private final DataOperations operations;
     private final OwnerSteps steps;
     private final List<String> violations;
     private final List<String> played = new ArrayList<>();
@@ -36,7 +37,8 @@ final class OwnerCampaign {
         this.owner = owner;
         this.violations = violations;
         this.checks = new OwnerChecks(owner, client, DataCampaign::log, this::report);
-        this.steps = new OwnerSteps(cluster, owner, client, checks);
+        this.operations = new DataOperations(cluster, owner, client, checks);
+        this.steps = new OwnerSteps(cluster, owner, client, checks, operations);
     }
 
     /**
@@ -83,17 +85,31 @@ final class OwnerCampaign {
         }
     }
 
-    /** Every action leads a round before any leads a second one. Half of the rounds have another action too. */
+    /**
+     * Half of the rounds are a cell of the conflict table. In the others, every action leads a round before any leads a
+     * second one, alone, with another action, or during an operation on the data.
+     */
     private static Iterator<List<OwnerAction>> randomRounds(Random random) {
         List<OwnerAction> left = new ArrayList<>();
+        List<OwnerAction> onData =
+                OwnerAction.ALL.stream().filter(OwnerAction::isOnData).toList();
+        Supplier<OwnerAction> operation = () -> onData.get(random.nextInt(onData.size()));
         Supplier<List<OwnerAction>> next = () -> {
+            if (random.nextBoolean()) {
+                return List.of(operation.get(), operation.get());
+            }
             if (left.isEmpty()) {
                 left.addAll(OwnerAction.ALL);
+                left.removeAll(onData);
                 Collections.shuffle(left, random);
             }
             OwnerAction first = left.removeLast();
-            OwnerAction second = OwnerAction.ALL.get(random.nextInt(OwnerAction.ALL.size()));
-            return random.nextBoolean() && first.canPairWith(second) ? List.of(first, second) : List.of(first);
+            List<OwnerAction> round = switch (random.nextInt(3)) {
+                case 0 -> List.of(first);
+                case 1 -> List.of(first, OwnerAction.ALL.get(random.nextInt(OwnerAction.ALL.size())));
+                default -> List.of(operation.get(), first);
+            };
+            return round.getFirst().canPairWith(round.getLast()) ? round : List.of(first);
         };
         return Stream.generate(next).iterator();
     }
@@ -134,8 +150,18 @@ final class OwnerCampaign {
     }
 
     private void play(List<OwnerAction> round) {
-        List<Steps> all = round.stream().map(steps::prepare).toList();
+        if (round.stream().anyMatch(OwnerAction::isOnData) && owner.isUnpinned()) {
+            LedgerOwner.insist(owner::deployNewVersion);
+            checks.awaitRecovery();
+        }
+        List<Steps> all = steps.prepare(round);
         all.forEach(each -> each.begin().run());
+        if (operations.hasStarted()) {
+            // An operation may rightly wait for a node that is off or drained.
+            owner.switchOn(cluster.lab().hosts());
+            owner.activateAll();
+            operations.awaitEnd(round.stream().allMatch(OwnerAction::isOnData), this::report);
+        }
         List<Supplier<Shell.Result>> refused = all.stream()
                 .flatMap(each -> each.finish().stream())
                 .filter(command -> command.get().status() != 0)
@@ -154,6 +180,8 @@ final class OwnerCampaign {
     private void rescue() {
         owner.switchOn(cluster.lab().hosts());
         owner.activateAll();
+        operations.awaitEnd(false, this::report);
+        operations.startDatabase();
         owner.useVolume(owner.volume());
         LedgerOwner.insist(owner::deployWithSkep);
         checks.awaitRecovery();

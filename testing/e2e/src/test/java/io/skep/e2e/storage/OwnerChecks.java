@@ -65,7 +65,9 @@ final class OwnerChecks {
 
     /** Accepts missing rows for the rest of this round, because a command said so. These must be back at its end. */
     void expectOtherData(Set<Long> kept) {
-        keptRows = Optional.of(kept);
+        Set<Long> both = new HashSet<>(kept);
+        keptRows.ifPresent(both::retainAll);
+        keptRows = Optional.of(both);
     }
 
     /** Returns once the application answers, or its outage has a finding, or a minute has passed without either. */

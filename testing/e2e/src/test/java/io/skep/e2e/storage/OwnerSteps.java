@@ -3,11 +3,14 @@ package io.skep.e2e.storage;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The commands of each {@link OwnerAction}. */
@@ -18,13 +21,20 @@ final class OwnerSteps {
     private final LedgerOwner owner;
     private final LedgerClient client;
     private final OwnerChecks checks;
+    private final DataOperations operations;
     private int names;
 
-    OwnerSteps(LedgerCluster cluster, LedgerOwner owner, LedgerClient client, OwnerChecks checks) {
+    OwnerSteps(
+            LedgerCluster cluster,
+            LedgerOwner owner,
+            LedgerClient client,
+            OwnerChecks checks,
+            DataOperations operations) {
         this.cluster = cluster;
         this.owner = owner;
         this.client = client;
         this.checks = checks;
+        this.operations = operations;
     }
 
     /**
@@ -49,10 +59,24 @@ final class OwnerSteps {
 
     private record Container(LabHost host, String id) {}
 
-    /** Finds the action's containers and node, while the cluster is still healthy. */
-    Steps prepare(OwnerAction action) {
-        String service = LedgerOwner.STACK + "_" + (action.variant().equals("database") ? "database" : "web");
-        List<Container> containers = containers(service);
+    /** Finds the containers and nodes of a round's actions, while the cluster is still healthy. */
+    List<Steps> prepare(List<OwnerAction> round) {
+        // Preparing an import or a run stops the database.
+        Map<OwnerAction, List<Container>> containers = round.stream()
+                .distinct()
+                .collect(Collectors.toMap(action -> action, action -> containers(service(action))));
+        return round.stream()
+                .map(action -> prepare(action, Objects.requireNonNull(containers.get(action))))
+                .toList();
+    }
+
+    private static String service(OwnerAction action) {
+        return LedgerOwner.STACK + "_"
+                + (action.isOnData() || action.variant().equals("database") ? "database" : "web");
+    }
+
+    private Steps prepare(OwnerAction action, List<Container> containers) {
+        String service = service(action);
         LabHost node = containers.getFirst().host();
         List<LabHost> all = cluster.lab().hosts();
         Supplier<Shell.Result> deploy =
@@ -76,7 +100,8 @@ final class OwnerSteps {
                         () -> update(service, "--label-add=io.skep.proxy.port=8001"),
                         () -> LedgerOwner.insist(() -> update(service, "--label-add=io.skep.proxy.port=8000")));
             case PRUNE ->
-                new Steps(() -> all.forEach(host -> owner.docker(host, "system", "prune", "--force", "--volumes")));
+                new Steps(() ->
+                        all.forEach(host -> owner.docker(host, "system", "prune", "--all", "--force", "--volumes")));
             case DRAIN -> new Steps(() -> owner.drain(node), owner::activateAll);
             case RESTART_DAEMON -> new Steps(() -> owner.restartDaemon(node));
             case REBOOT ->
@@ -91,6 +116,7 @@ final class OwnerSteps {
                     owner.switchOff(all);
                     owner.switchOn(all);
                 });
+            case DATA -> operations.prepare(action.activity(), node);
             case DEPLOY -> new Steps(() -> owner.useVolume(owner.volume()), Optional.of(deploy));
             case REMOVE_AND_DEPLOY ->
                 new Steps(() -> owner.skep("stack", "rm", "--timeout=30s", LedgerOwner.STACK), Optional.of(deploy));

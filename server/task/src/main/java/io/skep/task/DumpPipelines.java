@@ -23,11 +23,16 @@ final class DumpPipelines {
     private static final Pattern WRITES_FILE =
             Pattern.compile("(?<![2-9>])>>?+\\s*+(?!&|/dev/)|^\\s*(tee|dd|split|zstd|gpg|age|openssl)\\s");
 
+    /** What may precede a stage's program: a bracket, a change of directory, variables, and wrappers such as nice. */
+    private static final String BEFORE_PROGRAM = "[\\s({\\\\]*(cd\\s[^;&|]+(&&|;)\\s*)?"
+            + "((\\w+=\\S*|env|exec|busybox|sudo|nice|ionice|timeout|(gosu|su-exec|-u)\\s+\\S+|[-0-9]\\S*)\\s+)*+(\\S*/)?";
+
     /** These also exit with 1 or 2 if they find nothing. */
-    private static final Pattern SEARCH = Pattern.compile("\\s*(\\S*/)?([efz]?grep|ls|find|du|diff|cmp|yes)(\\s|$)");
+    private static final Pattern SEARCH =
+            Pattern.compile(BEFORE_PROGRAM + "([efz]?grep|ls|find|du|diff|cmp|yes)(\\s|$)");
 
     /** It exits with 1 if a file has changed meanwhile. */
-    private static final Pattern TAR = Pattern.compile("\\s*(\\S*/)?tar\\s");
+    private static final Pattern TAR = Pattern.compile(BEFORE_PROGRAM + "tar\\s");
 
     private DumpPipelines() {}
 

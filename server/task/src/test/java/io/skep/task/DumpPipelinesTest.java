@@ -43,6 +43,7 @@ final class DumpPipelinesTest {
     @ValueSource(
             strings = {
                 "no-dump | gzip -n >f",
+                "nice false -F tar db | cat >f",
                 "sh -c 'echo half; exit 3'|cat>f",
                 "A=\"$(echo \"a|b\")\" no-dump 2>/dev/null | cat | cat > g && mv g f",
                 "set -e\nfalse |\n cat >f\necho done",
@@ -61,6 +62,9 @@ final class DumpPipelinesTest {
                 "echo 'a | b' \\| \"c;\" | cat >f",
                 "echo a >f; ls *.old | tail -n +8 | xargs rm -f",
                 "yes | head -1 >f",
+                "echo a | LC_ALL=C nice -n 5 grep b | cat >f",
+                "echo a | \\\n grep b | cat >f",
+                "tar() { return 1; }; (cd . && tar cf - .) | cat >f",
                 "echo a | grep b | cat >f",
                 "no-dump || echo a | cat >f",
                 "false | cat >f || true",

@@ -10,18 +10,30 @@ package io.skep.apitypes.volume;
  * @param match for a listing, a text that the names contain
  * @param limit for a listing, the number of entries
  * @param snapshot for a restore, the ID of the snapshot
+ * @param disk for a restore, the mount point that the host path has been on, if known
  */
 public record LocalFileQuery(
-        String path, String bind, boolean shared, String after, String match, String limit, String snapshot) {
+        String path,
+        String bind,
+        boolean shared,
+        String after,
+        String match,
+        String limit,
+        String snapshot,
+        String disk) {
     public static LocalFileQuery of(String path, String bind, boolean shared) {
-        return new LocalFileQuery(path, bind, shared, "", "", "", "");
+        return new LocalFileQuery(path, bind, shared, "", "", "", "", "");
     }
 
     public LocalFileQuery withPage(VolumeFileList.Query page) {
-        return new LocalFileQuery(path, bind, shared, page.after(), page.match(), page.limit(), snapshot);
+        return new LocalFileQuery(path, bind, shared, page.after(), page.match(), page.limit(), snapshot, disk);
     }
 
     public LocalFileQuery withSnapshot(String id) {
-        return new LocalFileQuery(path, bind, shared, after, match, limit, id);
+        return new LocalFileQuery(path, bind, shared, after, match, limit, id, disk);
+    }
+
+    public LocalFileQuery withDisk(String mountPoint) {
+        return new LocalFileQuery(path, bind, shared, after, match, limit, snapshot, mountPoint);
     }
 }

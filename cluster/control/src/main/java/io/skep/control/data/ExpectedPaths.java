@@ -63,6 +63,12 @@ public final class ExpectedPaths {
         return checked.build();
     }
 
+    /** Returns the mount point on which a node must find a host path, or the empty string. */
+    public static String mountPoint(ClusterState state, String path, String nodeId) {
+        HostPathState expected = remembered(state, path, nodeId);
+        return expected != null && isEnforced(state) ? expected.getMountPoint() : "";
+    }
+
     /** An older leader neither keeps the records current nor ends a wait on a release. */
     private static boolean isEnforced(ClusterState state) {
         return NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES);

@@ -62,11 +62,14 @@ public final class BackupRecords {
     }
 
     /** Records the outcome of the volume's backup or restore, which has just succeeded. */
-    public static VolumeRecord succeeded(VolumeRecord volume, VolumeReport report, Instant now) {
+    public static VolumeRecord succeeded(ClusterState state, VolumeRecord volume, VolumeReport report) {
         VolumeRecord.Builder next = volume.toBuilder();
         if (volume.getJob().getRestore()) {
             next.getBackupReviewBuilder().setRestoredSnapshot(volume.getJob().getSnapshot());
-            // No backup is due: its dump command would overwrite the dump that the owner has yet to load.
+            // A backup that has waited would overwrite the dump that the owner has yet to load.
+            if (!new BackupLabels(state).dumpServices(volume).isEmpty()) {
+                next.getBackupReviewBuilder().clearDueSince();
+            }
             return next.build();
         }
         if (report.hasBackupVerdict()) {

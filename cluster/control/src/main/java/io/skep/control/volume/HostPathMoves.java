@@ -84,6 +84,23 @@ public final class HostPathMoves {
                 .toList();
     }
 
+    /** Returns which other service's files a move would replace, or null. The node sees only those that are running. */
+    static @Nullable String occupied(ClusterState state, VolumeRecord volume, Node target) {
+        for (Service service : state.services().values()) {
+            for (Mount mount : ManagedBinds.binds(service.getSpec().getTask()).toList()) {
+                String path = MountLabels.normalized(mount.getSource());
+                if (contains(volume, path)
+                        && !TaskStates.isJob(service)
+                        && lastNodes(state, service, path).contains(target.getId())
+                        && !uses(state, service, volume.getNodeId())) {
+                    return "service " + DisplayFormat.serviceName(service) + " has its own files in " + path
+                            + " there; give it another path, or choose another node";
+                }
+            }
+        }
+        return null;
+    }
+
     private static List<Mount> mountsIn(VolumeRecord volume, Service service) {
         return ManagedBinds.binds(service.getSpec().getTask())
                 .filter(mount -> contains(volume, MountLabels.normalized(mount.getSource()))

@@ -194,6 +194,10 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
                     return problem;
                 }
             }
+            String occupied = volume.getHostPath().isEmpty() ? null : HostPathMoves.occupied(state, volume, target);
+            if (occupied != null) {
+                return occupied;
+            }
             for (StaleCopy copy : volume.getStaleCopiesList()) {
                 boolean ofThisMove = VolumeRecords.isMoving(volume) && !copy.getDeleting();
                 if (!copy.getNodeId().equals(target.getId()) || ofThisMove) {

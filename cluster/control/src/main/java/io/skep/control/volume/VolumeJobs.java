@@ -288,7 +288,8 @@ public final class VolumeJobs {
         }
         // After a restore, too, the repository has the volume's data.
         transaction.put(
-                Kind.VOLUME, BackupRecords.succeeded(next.clearBackupError().build(), report, now));
+                Kind.VOLUME,
+                BackupRecords.succeeded(state, next.clearBackupError().build(), report));
     }
 
     static void fail(Transaction transaction, Instant now, VolumeRecord volume, String error) {

@@ -148,6 +148,20 @@ final class HostPathMovesTest {
     }
 
     @Test
+    void aMoveSparesTheFilesOfAStoppedServiceOnItsTarget() {
+        deploy("app", "/srv/app", MANAGED);
+        Service.Builder twin = service("twin", "/srv/app", "other");
+        twin.getSpecBuilder().getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "staging");
+        twin.getSpecBuilder().getTaskBuilder().getPlacementBuilder().setConstraints(0, "node.id==b");
+        cluster.create(twin);
+        settle();
+        cluster.update("twin-id", spec -> spec.getReplicatedBuilder().setReplicas(0));
+        settle();
+
+        assertThat(move("b")).contains("service twin has its own files in /srv/app");
+    }
+
+    @Test
     void anotherServiceFollowsAnAdoption() {
         deploy("app", "/srv/app", MANAGED);
         deploy("cron", "/srv/app/db", MANAGED);

@@ -204,6 +204,24 @@ final class VolumeJobsTest {
     }
 
     @Test
+    void aBackupThatWaitedForARestoreDoesNotOverwriteTheRestoredDump() {
+        assertThat(isDueAfterRestore(State.SUCCEEDED)).isTrue();
+        label(SkepLabel.BACKUP_COMMAND.key(), "dump");
+        assertThat(isDueAfterRestore(State.FAILED)).isTrue();
+        assertThat(isDueAfterRestore(State.SUCCEEDED)).isFalse();
+    }
+
+    private boolean isDueAfterRestore(State outcome) {
+        run(restore("data", "a"));
+        run(command(UpdateBackups.newBuilder().setDefer("data")));
+        report(operation("a"), State.READY);
+        cluster.advance(Duration.ofSeconds(20));
+        report(operation("a"), outcome);
+        cluster.advance(Duration.ofSeconds(20));
+        return volume().getBackupReview().hasDueSince();
+    }
+
+    @Test
     void labelsChooseTheMode() {
         label(SkepLabel.BACKUP_COMMAND.key(), "dump");
         assertThat(new BackupLabels(cluster.state()).newJob(volume()).build())

@@ -24,6 +24,7 @@ import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.HostPath;
 import io.skep.engine.volume.LiveFiles;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.linux.AtomicFiles;
@@ -111,6 +112,13 @@ final class LocalFileEndpoints {
         Path source = Path.of(query.bind());
         if (!Files.exists(source)) {
             throw EngineException.notFound(source + " is missing on its node; check that its disk is mounted");
+        }
+        // A file in a bare mount point would be hidden later, and could pass for the app's data until then.
+        if (!query.disk().isEmpty()
+                && HostPath.firstFile(source) == null
+                && !HostMounts.isMounted(Path.of(query.disk()))) {
+            throw EngineException.conflict("host path " + source + " needs the file system at " + query.disk()
+                    + ", which is not mounted; mount it");
         }
         // A container may be able to replace the source with a link.
         Path real = source.toRealPath();

@@ -20,6 +20,7 @@ import io.skep.engine.copy.TreeSize;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.HostPath;
 import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
@@ -184,7 +185,7 @@ final class LocalTransferEndpoints {
     private Reply sendHostPath(LocalVolumeCalls.HostPathExportQuery query) throws IOException {
         Engine engine = engineProvider.engine();
         Path data = source(query.source(), engine);
-        if (VolumeStaging.isEmpty(data)) {
+        if (HostPath.firstFile(data) == null) {
             throw EngineException.conflict(query.source() + " has no files; check that its disk is mounted");
         }
         if (query.replace() && Files.exists(absolute(query.path()))) {

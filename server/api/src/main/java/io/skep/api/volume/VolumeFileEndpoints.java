@@ -37,6 +37,7 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.VolumeFilePolicy;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
+import io.skep.control.data.ExpectedPaths;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.SharedVolumeRules;
@@ -267,7 +268,9 @@ public final class VolumeFileEndpoints {
         authorize(state, name);
         VolumeRecord before = state.volumes().get(name);
         Node node = nodeWithData(state, name);
-        LocalFileQuery query = locate(file, state, name).withSnapshot(snapshot.id());
+        LocalFileQuery place = locate(file, state, name);
+        LocalFileQuery query =
+                place.withSnapshot(snapshot.id()).withDisk(ExpectedPaths.mountPoint(state, place.bind(), node.getId()));
         FormerVersion former = new LeasedNodeCall(clusterProvider.cluster(), lease, node)
                 .run(() -> replace(state, node, name, query), Requester.current()::isGone);
         lease.requireActive();

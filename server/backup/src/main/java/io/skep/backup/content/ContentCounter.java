@@ -29,7 +29,7 @@ public final class ContentCounter implements Restic.FileConsumer {
     private static final Pattern TRANSIENT = Pattern.compile(
             "(^|/)(pg_wal|pg_xlog|pg_stat_tmp|#innodb_\\w+|wal|journal|logs?|\\.?cache|te?mp|transcodes|sessions)/"
                     + "|(-wal|-shm|-journal|\\.(aof|tmp|pid|lock|err)|\\.log([.-][0-9][^/]*)?|(binlog|-bin)\\.[0-9]+|ibtmp1)$"
-                    + "|\\.replaced-[0-9]",
+                    + "|\\.replaced-[0-9]|^\\.failed-[0-9]",
             Pattern.CASE_INSENSITIVE);
 
     private static final Pattern DUMP_NAME = Pattern.compile(

@@ -100,6 +100,16 @@ final class SuspectBackupsTest {
     }
 
     @Test
+    void whatAFailedUpdateHasLeftInAMountPointHidesNoLoss() throws Exception {
+        write("db", 100 << 10);
+        assertThat(backUp("")).isEmpty();
+        Files.createDirectory(data.resolve(".failed-20260301"));
+        write(".failed-20260301/db", 100 << 10);
+        write("db", 4096);
+        assertThat(backUp("")).isEqualTo("has shrunk from 100 KiB to 4 KiB");
+    }
+
+    @Test
     void checkpointsAndLogRotationAreNoLoss() throws Exception {
         assertThat(backUp("")).isEmpty();
         for (int size : List.of(4 << 20, 0)) {

@@ -145,7 +145,7 @@ public final class RecordedActivities {
                 .asWaiting(update.getPhase() == StackUpdate.Phase.WAITING);
     }
 
-    private static Activity run(Task task) {
+    public static Activity run(Task task) {
         Set<String> data = new TreeSet<>(task.getOneOff().getDataList());
         task.getVolumeClaimsList().forEach(claim -> data.add(claim.getName()));
         return Activity.ofStack(ActivityKind.RUN, StackUpdates.stackOf(task.getServiceAnnotations()), List.copyOf(data))

@@ -143,7 +143,10 @@ final class VolumeCommands {
             return;
         }
         VolumeRecord volume = require(state, command);
-        if (Replicas.isHolder(volume, node.getId())) {
+        // Only an import adopts under its own hold. Its data is in no replica that the node has merely kept.
+        boolean imported = volume.hasHold()
+                && !(Replicas.isReplicated(volume) && volume.getNodeId().equals(node.getId()));
+        if (!imported && Replicas.isHolder(volume, node.getId())) {
             ReplicaCommands.adopt(transaction, now, volume, node);
             return;
         }

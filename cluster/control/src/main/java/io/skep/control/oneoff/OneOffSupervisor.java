@@ -1,5 +1,8 @@
 package io.skep.control.oneoff;
 
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.ActivityConflict;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.Loop;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -9,6 +12,7 @@ import io.skep.store.Transaction;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -42,7 +46,20 @@ public final class OneOffSupervisor implements Loop {
         if (StackUpdates.activeSafe(state, service) != null) {
             return "a safe update of its stack has begun";
         }
-        return TaskStates.isEvicted(state, task) ? "its node is down or drained" : null;
+        return TaskStates.isEvicted(state, task) ? "its node is down or drained" : overtaken(state, task);
+    }
+
+    /** A command that waits for a node locks nothing, so it must not start in the middle of what has begun since. */
+    private static @Nullable String overtaken(ClusterState state, Task task) {
+        if (task.getStatus().getStateValue() > TaskState.ASSIGNED_VALUE) {
+            return null;
+        }
+        ActivityConflict conflict = new Activities(state).conflict(RecordedActivities.run(task));
+        // The first task on a new replicated volume begins the conversion, and waits for it.
+        boolean awaitsReplica = task.getVolumeClaimsList().stream()
+                .anyMatch(claim -> claim.getData() == VolumeRecord.Data.NEW
+                        && !claim.getReplicaId().isEmpty());
+        return conflict == null || awaitsReplica ? null : conflict.blocker().title() + " has begun";
     }
 
     @Override

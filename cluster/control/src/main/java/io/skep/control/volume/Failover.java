@@ -113,12 +113,16 @@ final class Failover {
     private static @Nullable String cause(ClusterState state, VolumeGroup group) {
         for (VolumeRecord volume : group.volumes()) {
             ReplicaPair pair = Replicas.pair(volume);
-            if (pair.getPrimaryOutdated()) {
-                return "has a disk that fails";
-            } else if (pair.getPrimaryUnavailable()) {
-                return pair.getPrimaryError().isEmpty()
-                        ? "has shut down"
-                        : "cannot use its replica: " + pair.getPrimaryError();
+            String cause = switch (Replicas.primary(pair)) {
+                case WORKING -> null;
+                case OUTDATED -> "has a disk that fails";
+                case UNAVAILABLE ->
+                    pair.getPrimaryError().isEmpty()
+                            ? "has shut down"
+                            : "cannot use its replica: " + pair.getPrimaryError();
+            };
+            if (cause != null) {
+                return cause;
             }
         }
         return Replicas.isLost(state, group.sourceId()) ? "is down" : null;

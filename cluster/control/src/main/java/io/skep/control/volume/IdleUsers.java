@@ -71,15 +71,27 @@ public final class IdleUsers {
      */
     VolumeGroup group(VolumeGroup.Finder finder, VolumeRecord volume) {
         VolumeGroup needed = finder.of(List.of(volume));
+        VolumeGroup whole = extend(finder, needed);
+        return needed.tasks().isEmpty() || whole.drainObstacle(state) == null ? whole : needed;
+    }
+
+    /** Returns the volumes that share a standby and fail over with one. All of them give the same answer. */
+    VolumeGroup failoverGroup(VolumeGroup.Finder finder, VolumeRecord volume) {
+        VolumeGroup needed = finder.of(List.of(volume));
+        VolumeGroup whole = extend(finder, needed);
+        return whole.tasks().isEmpty() || whole.volumes().stream().allMatch(Replicas::isReplicated) ? whole : needed;
+    }
+
+    private VolumeGroup extend(VolumeGroup.Finder finder, VolumeGroup needed) {
         VolumeGroup whole = needed;
         for (int size = 0; size < whole.volumes().size(); ) {
             size = whole.volumes().size();
             Stream<VolumeRecord> others = tasksOf(whole).stream()
                     .flatMap(task -> VolumePlacement.of(state, task).volumes().stream())
                     .filter(other -> other.getKind() == VolumeRecord.Kind.PINNED
-                            && other.getNodeId().equals(volume.getNodeId()));
+                            && other.getNodeId().equals(needed.sourceId()));
             whole = finder.of(Stream.concat(whole.volumes().stream(), others).toList());
         }
-        return needed.tasks().isEmpty() || whole.drainObstacle(state) == null ? whole : needed;
+        return whole;
     }
 }

@@ -136,7 +136,9 @@ final class ReplicaOperations {
     }
 
     private static boolean mayWriteAlone(ReplicaPair pair) {
-        return !pair.getPrimaryOutdated() && pair.getState() != State.PROMOTING && pair.getState() != State.RECOVERING;
+        return Replicas.primary(pair) != Replicas.Primary.OUTDATED
+                && pair.getState() != State.PROMOTING
+                && pair.getState() != State.RECOVERING;
     }
 
     /** Returns null if the event is refused. */

@@ -99,9 +99,10 @@ public final class ReplicaSupervisor implements Loop {
         records(transaction).forEach(volume -> followWish(transaction, now, volume));
         Set<String> done = new HashSet<>();
         VolumeGroup.Finder groups = new VolumeGroup.Finder(transaction.state());
+        IdleUsers idle = new IdleUsers(transaction.state());
         for (VolumeRecord volume : records(transaction)) {
             if (volume.getReplication().hasPair() && !done.contains(volume.getName())) {
-                VolumeGroup group = groups.of(List.of(volume));
+                VolumeGroup group = idle.failoverGroup(groups, volume);
                 group.volumes().forEach(member -> done.add(member.getName()));
                 plan(transaction, now, group);
             }

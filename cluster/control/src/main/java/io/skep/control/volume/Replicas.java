@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
@@ -22,11 +23,44 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Queries and changes the replication of a volume. docs/internals/replication.md explains the states. */
+/**
+ * Queries and changes the replication of a volume. docs/internals/replication.md explains the states.
+ *
+ * <pre>
+ * from                      to               when
+ * pinned                    CONVERTING       replication is wanted
+ * CONVERTING                ALONE            the replica is filled; pinned again if that fails
+ * ALONE, SYNCING, IN_SYNC   ALONE, SYNCING   the primary may write alone, or the standby is outdated or replaced
+ * ALONE, SYNCING            IN_SYNC          both disks are up to date, or only the standby's is
+ * IN_SYNC                   IN_SYNC          the primary has stepped down for a move; the roles are exchanged
+ * IN_SYNC                   PROMOTING        the primary's node is down, or it is not {@link Primary#WORKING}
+ * PROMOTING                 ALONE            the standby has cut the primary off; the roles are exchanged
+ * PROMOTING                 IN_SYNC, ALONE   the failover is given up
+ * ALONE, SYNCING, IN_SYNC   REVERTING        replication is no longer wanted
+ * REVERTING                 pinned           the data is copied out; ALONE if that fails
+ * any but CONVERTING        RECOVERING       the cluster state is restored
+ * RECOVERING                IN_SYNC, ALONE   DRBD has compared the replicas, or an administrator adopts one
+ * </pre>
+ */
 public final class Replicas {
     private static final long SIZE_DEFAULT_BYTES = 2L << 30;
 
+    /** What has been reported about the primary. It is WORKING again once it is in sync, or is replaced. */
+    enum Primary {
+        WORKING,
+        /** It shuts down or cannot use its replica. Its next request to write alone ends that too. */
+        UNAVAILABLE,
+        /** Its disk has failed, so it must not write alone. */
+        OUTDATED
+    }
+
     private Replicas() {}
+
+    static Primary primary(ReplicaPair pair) {
+        return pair.getPrimaryOutdated()
+                ? Primary.OUTDATED
+                : pair.getPrimaryUnavailable() ? Primary.UNAVAILABLE : Primary.WORKING;
+    }
 
     /** Returns whether a volume's data is in a replica. */
     public static boolean isReplicated(VolumeRecord volume) {
@@ -35,8 +69,7 @@ public final class Replicas {
 
     /** Returns whether the data is being copied into a replica, or out of it. */
     public static boolean isConverting(VolumeRecord volume) {
-        return volume.getReplication().hasPair()
-                && (pair(volume).getState() == State.CONVERTING || pair(volume).getState() == State.REVERTING);
+        return RecordedActivities.hasConversion(volume);
     }
 
     /** Returns whether any node may have a replica of a volume. */

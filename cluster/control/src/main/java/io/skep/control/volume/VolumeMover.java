@@ -67,7 +67,9 @@ public final class VolumeMover implements Loop {
             if (event.after() instanceof VolumeRecord volume && VolumeRecords.isMoving(volume)) {
                 changed |= moving.add(event.id());
             }
-        } else if (!moving.isEmpty()) {
+        }
+        // A move may wait for the backup of a volume that does not move.
+        if (!moving.isEmpty()) {
             Event<Node> node = event.as(Kind.NODE);
             changed |= (node != null && Nodes.affectsPlacement(node)) || Activities.mayChange(event);
         }

@@ -10,10 +10,15 @@ import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
+import io.skep.control.activity.ActivityLeases;
 import io.skep.control.explain.Explainer;
 import io.skep.control.explain.ReplicaFindings;
+import io.skep.control.model.TaskStates;
 import io.skep.store.Kind;
 import io.skep.wire.BackupRepository;
+import io.skep.wire.ChangeActivity;
 import io.skep.wire.Command;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.NodeSpec.Availability;
@@ -343,6 +348,52 @@ final class ReplicatedVolumesTest {
         lose("a");
         assertThat(why()).contains("skep volume restore data").doesNotContain("adopt");
         assertThat(cluster().rejection(adopt("b"))).contains("its sync has not finished");
+    }
+
+    @Test
+    void theVolumesOfAServiceWithoutTasksFailOverOnlyTogether() {
+        deployInSync("data", "wal");
+        nodes.run(change("wal", UpdateVolume.newBuilder().setReplicate(false)));
+        nodes.settle();
+        nodes.update("db", spec -> spec.getReplicatedBuilder().setReplicas(0));
+        lose("a");
+        assertThat(nodes.volume("data").getNodeId()).isEqualTo("a");
+    }
+
+    @Test
+    void anImportDoesNotAdoptAReplicaThatItsNodeHasKept() {
+        deployInSync("data");
+        runJob(restore("c"), "c");
+        removeService();
+        assertThat(retired()).contains("a KEEP");
+        String lease = beginImport();
+        nodes.run(Command.newBuilder()
+                .setChangeActivity(ChangeActivity.newBuilder().setHold(lease)));
+        nodes.run(adopt("a").setActivityId(lease));
+        assertThat(nodes.volume("data").getNodeId()).isEqualTo("a");
+        assertThat(Replicas.isReplicated(nodes.volume("data"))).isFalse();
+    }
+
+    @Test
+    void aCommandThatHasWaitedForItsNodeDoesNotStartDuringAnImport() {
+        nodes.deploy("db", "pinned", "data");
+        lose("a");
+        Command.Builder run = Command.newBuilder();
+        run.getChangeOneOffTaskBuilder()
+                .setServiceId(nodes.service("db").getId())
+                .getCreateBuilder();
+        nodes.run(run);
+        cluster().advance(Duration.ofSeconds(1));
+        assertThat(cluster().tasks(Task::hasOneOff)).singleElement().matches(TaskStates::isDesired);
+        var _ = beginImport();
+        assertThat(cluster().tasks(Task::hasOneOff)).noneMatch(TaskStates::isDesired);
+    }
+
+    private String beginImport() {
+        nodes.run(Command.newBuilder()
+                .setChangeActivity(ChangeActivity.newBuilder()
+                        .setBegin(ActivityLeases.request(Activity.of(ActivityKind.IMPORT, "data")))));
+        return cluster().state().activityLeases().values().iterator().next().getId();
     }
 
     @Test

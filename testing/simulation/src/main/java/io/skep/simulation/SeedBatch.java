@@ -21,6 +21,7 @@ final class SeedBatch {
     private static final long PROGRESS_NANOS = 2_000_000_000L;
 
     private final LongFunction<Result> simulation;
+    private final String command;
     private final int threads;
     private final PrintStream out;
     private final long begin = System.nanoTime();
@@ -30,7 +31,8 @@ final class SeedBatch {
     private long events;
     private double virtualSeconds;
 
-    SeedBatch(LongFunction<Result> simulation, int threads, PrintStream out) {
+    SeedBatch(LongFunction<Result> simulation, String command, int threads, PrintStream out) {
+        this.command = command;
         this.simulation = simulation;
         this.threads = threads;
         this.out = out;
@@ -71,7 +73,7 @@ final class SeedBatch {
         virtualSeconds += result.nanos() / 1e9;
         if (result.violation() != null) {
             failed++;
-            out.printf("%nseed %d: %s%n  replay: bin/simulate --seed %d --trace%n", seed, result.describe(), seed);
+            out.printf("%nseed %d: %s%n  replay: %s --seed %d --trace%n", seed, result.describe(), command, seed);
         }
         long now = System.nanoTime();
         if (now - nextProgress > 0) {

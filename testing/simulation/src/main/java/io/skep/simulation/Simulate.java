@@ -1,5 +1,6 @@
 package io.skep.simulation;
 
+import io.skep.simulation.cluster.ActivitySimulation;
 import io.skep.simulation.cluster.PlanShrinker;
 import io.skep.simulation.cluster.SimulatedCluster;
 import io.skep.simulation.cluster.SimulatedCluster.Result;
@@ -25,6 +26,7 @@ public final class Simulate {
                    simulate --seed S [--trace]              run one seed; --trace prints every event
                    simulate --seed S --shrink               reduce a failing run to a minimal plan
                    simulate --plan FILE [--trace]           run a plan that --shrink printed
+                   simulate --activities ...                with --seeds, --minutes or --seed: only the operations on data
                    simulate --planted [--only REGEX]        plant known bugs and report how soon each is found
                    simulate --mutants N [--start S] [--seeds M] [--tries T] [--only REGEX]
                                                             test N generated mutants, each with T of M seeds
@@ -53,6 +55,7 @@ public final class Simulate {
         int tries = MUTANT_TRIES;
         String only = "";
         boolean planted = false;
+        boolean activities = false;
         boolean trace = false;
         boolean shrink = false;
         boolean stop = false;
@@ -69,6 +72,7 @@ public final class Simulate {
                     case "--tries" -> tries = Integer.parseInt(left.remove());
                     case "--only" -> only = Pattern.compile(left.remove()).pattern();
                     case "--planted" -> planted = true;
+                    case "--activities" -> activities = true;
                     case "--trace" -> trace = true;
                     case "--stop" -> stop = true;
                     case "--shrink" -> shrink = true;
@@ -97,6 +101,9 @@ public final class Simulate {
                 return 2;
             }
         }
+        if (seed >= 0 && activities) {
+            return print(seed, ActivitySimulation.runAlone(seed, trace ? out::println : null));
+        }
         if (seed >= 0 && shrink) {
             return shrink(seed, trace);
         }
@@ -107,15 +114,18 @@ public final class Simulate {
             out.print(USAGE);
             return 2;
         }
-        return many(start, seeds < 0 ? Long.MAX_VALUE : seeds, minutes, stop);
+        return many(start, seeds < 0 ? Long.MAX_VALUE : seeds, minutes, stop, activities);
     }
 
     private int one(Plan plan, boolean trace) {
-        Result result = SimulatedCluster.run(plan, trace ? out::println : null);
+        return print(plan.seed(), SimulatedCluster.run(plan, trace ? out::println : null));
+    }
+
+    private int print(long seed, Result result) {
         out.printf(
                 Locale.ROOT,
                 "seed %d: %s; %.1f s, %d events, fingerprint %016x: %s%n",
-                plan.seed(),
+                seed,
                 result.summary(),
                 result.nanos() / 1e9,
                 result.events(),
@@ -147,10 +157,13 @@ public final class Simulate {
         }
     }
 
-    private int many(long start, long count, double minutes, boolean stop) {
+    private int many(long start, long count, double minutes, boolean stop, boolean activities) {
         Duration limit = Duration.ofMillis(minutes > 0 ? (long) (minutes * 60_000) : Long.MAX_VALUE);
         SeedBatch batch = new SeedBatch(
-                seed -> SimulatedCluster.run(Plan.of(seed), null),
+                seed -> activities
+                        ? ActivitySimulation.runAlone(seed, null)
+                        : SimulatedCluster.run(Plan.of(seed), null),
+                activities ? "bin/simulate --activities" : "bin/simulate",
                 Runtime.getRuntime().availableProcessors(),
                 out);
         return batch.run(start, count, limit, stop) == 0 ? 0 : 1;

@@ -24,7 +24,7 @@ class SeedBatchTest {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
     private SeedBatch batch(LongFunction<Result> simulation) {
-        return new SeedBatch(simulation, 2, new PrintStream(output, true, StandardCharsets.UTF_8));
+        return new SeedBatch(simulation, "bin/simulate", 2, new PrintStream(output, true, StandardCharsets.UTF_8));
     }
 
     private static Result result(boolean fails) {

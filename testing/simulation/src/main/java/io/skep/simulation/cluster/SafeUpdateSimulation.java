@@ -7,25 +7,17 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.update.StackHistory;
 import io.skep.control.volume.VolumeRecords;
-import io.skep.simulation.environment.LogCapture;
-import io.skep.simulation.environment.SimulatedIds;
 import io.skep.simulation.environment.ViolationRecorder;
-import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
-import io.skep.store.Kind;
-import io.skep.store.Transaction;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.Mount;
-import io.skep.wire.Node;
-import io.skep.wire.NodeSpec;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeSettings;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,48 +52,40 @@ final class SafeUpdateSimulation {
 
     private final ViolationRecorder verdict;
     private final Random random;
-    private final SimulatedIds ids;
+
     private final List<SafeUpdateHost> hosts;
     private final Map<String, Instant> cutOffUntil = new TreeMap<>();
     /** The images that each successful deployment left, by its number. */
     private final Map<Long, List<String>> deployed = new TreeMap<>();
 
-    private Instant now = Instant.parse("2030-01-01T00:00:00Z");
-    private ClusterState state;
-    private ControlLoop leader;
+    private final SteppedLeader leader;
 
     SafeUpdateSimulation(ViolationRecorder verdict, Random random) {
         this.verdict = verdict;
         this.random = random;
-        this.ids = new SimulatedIds(random);
+
         this.hosts = List.of(new SafeUpdateHost("a", verdict, random), new SafeUpdateHost("b", verdict, random));
-        Transaction transaction = new Transaction(ClusterState.empty(), now);
-        Cluster.Builder cluster = Cluster.newBuilder().setId("cluster").setFeatureLevel(FeatureLevel.CURRENT);
+
+        Cluster.Builder cluster = Cluster.newBuilder();
         cluster.getSpecBuilder().getOrchestrationBuilder().setTaskHistoryRetentionLimit(1 + random.nextInt(5));
         cluster.getVolumesBuilder().setPolicy(VolumeSettings.Policy.PINNED);
-        transaction.put(Kind.CLUSTER, cluster.build());
-        hosts.forEach(host -> transaction.put(Kind.NODE, node(host.id)));
-        this.state = transaction.commit();
-        this.leader = new ControlLoop(state, now, ids, List::of);
+        this.leader = new SteppedLeader(
+                cluster,
+                hosts.stream().map(host -> SteppedLeader.node(host.id, false)).toList(),
+                random);
     }
 
     /** Returns the deployments after the first one. */
     List<StackUpdate> run() {
-        // The log of this control loop does not belong in the trace of the simulated cluster.
-        LogCapture.Sink sink = LogCapture.sink();
-        LogCapture.setSink(null);
-        try {
-            return runUpdates();
-        } finally {
-            LogCapture.setSink(sink);
-        }
+        SteppedLeader.runQuietly(verdict, this::runUpdates);
+        return StackUpdates.history(leader.state(), STACK).stream().skip(1).toList();
     }
 
-    private List<StackUpdate> runUpdates() {
+    private void runUpdates() {
         start(0, false);
         recover();
         for (int version = 1; version <= UPDATES && verdict.first() == null; version++) {
-            StackHistory history = new StackHistory(state, STACK);
+            StackHistory history = new StackHistory(leader.state(), STACK);
             history.entry(history.current())
                     .filter(current -> current.getPhase() == Phase.SUCCEEDED)
                     .ifPresent(current -> deployed.put(current.getNumber(), images()));
@@ -110,20 +94,19 @@ final class SafeUpdateSimulation {
             } else {
                 start(version, random.nextBoolean());
             }
-            for (int turn = 0; turn < FAULTY_TURNS && StackUpdates.isActive(state, STACK); turn++) {
+            for (int turn = 0; turn < FAULTY_TURNS && StackUpdates.isActive(leader.state(), STACK); turn++) {
                 disturb(version);
                 turn(true);
             }
             recover();
             checkOutcome();
         }
-        return StackUpdates.history(state, STACK).stream().skip(1).toList();
     }
 
     private void start(int version, boolean broken) {
         boolean plain = PLAIN.contains(version);
         String image = plain || version == ROLLING
-                ? schema(images().getFirst()) + SAME_SCHEMA + state.version()
+                ? schema(images().getFirst()) + SAME_SCHEMA + leader.state().version()
                 : "app:" + version;
         ServiceSpec.Builder first = spec("a", image).toBuilder();
         if (version == ROLLING) {
@@ -142,8 +125,9 @@ final class SafeUpdateSimulation {
 
     /** A version that does not listen is good unless the one before it was seen to. */
     private boolean isSeenListening() {
-        List<Task> tasks =
-                state.tasksOfNode("b").stream().filter(TaskStates::isServing).toList();
+        List<Task> tasks = leader.state().tasksOfNode("b").stream()
+                .filter(TaskStates::isServing)
+                .toList();
         return !tasks.isEmpty()
                 && tasks.stream()
                         .allMatch(task -> task.getStatus()
@@ -173,7 +157,7 @@ final class SafeUpdateSimulation {
     }
 
     private void checkOutcome() {
-        StackUpdate last = StackUpdates.history(state, STACK).getLast();
+        StackUpdate last = StackUpdates.history(leader.state(), STACK).getLast();
         if (last.getPhase() != Phase.SUCCEEDED) {
             return;
         }
@@ -193,7 +177,7 @@ final class SafeUpdateSimulation {
     }
 
     private List<String> images() {
-        return StackUpdates.services(state, STACK).stream()
+        return StackUpdates.services(leader.state(), STACK).stream()
                 .map(service -> service.getSpec().getTask().getContainer().getImage())
                 .toList();
     }
@@ -212,9 +196,10 @@ final class SafeUpdateSimulation {
     private void disturb(int version) {
         int fault = random.nextInt(100);
         if (fault < 10) {
-            leader = new ControlLoop(state, now, ids, List::of);
+            leader.elect();
         } else if (fault < 14) {
-            cutOffUntil.put(hosts.get(random.nextInt(hosts.size())).id, now.plusSeconds(random.nextInt(50)));
+            cutOffUntil.put(
+                    hosts.get(random.nextInt(hosts.size())).id, leader.now().plusSeconds(random.nextInt(50)));
         } else if (fault < 15) {
             submit(ChangeStackUpdate.newBuilder().setCancel(ChangeStackUpdate.Cancel.getDefaultInstance()));
         } else if (fault < 17 && PLAIN.contains(version)) {
@@ -225,8 +210,8 @@ final class SafeUpdateSimulation {
     private void recover() {
         for (int turn = 0; turn < RECOVERY_TURNS; turn++) {
             turn(false);
-            if (!StackUpdates.isActive(state, STACK)
-                    && state.volumes().values().stream().noneMatch(VolumeRecords::isReserved)
+            if (!StackUpdates.isActive(leader.state(), STACK)
+                    && leader.state().volumes().values().stream().noneMatch(VolumeRecords::isReserved)
                     && hosts.stream().allMatch(SafeUpdateHost::write)) {
                 return;
             }
@@ -234,15 +219,15 @@ final class SafeUpdateSimulation {
         var _ = verdict.violation(
                 "safe updates end",
                 "the stack takes no writes; its update is "
-                        + StackUpdates.history(state, STACK).getLast().getPhase());
+                        + StackUpdates.history(leader.state(), STACK).getLast().getPhase());
     }
 
     private void turn(boolean faulty) {
-        now = now.plusSeconds(1);
+        leader.pass(Duration.ofSeconds(1));
         List<Command> reports = new ArrayList<>();
         for (SafeUpdateHost host : hosts) {
-            if (!cutOffUntil.getOrDefault(host.id, now).isAfter(now)) {
-                host.work(state, faulty).stream()
+            if (!cutOffUntil.getOrDefault(host.id, leader.now()).isAfter(leader.now())) {
+                host.work(leader.state(), faulty).stream()
                         .filter(_ -> !faulty || random.nextInt(5) > 0)
                         .forEach(reports::add);
             }
@@ -252,26 +237,12 @@ final class SafeUpdateSimulation {
     }
 
     private void step(List<Command> commands) {
-        Transaction transaction = new Transaction(state, now);
-        for (ControlLoop.Outcome outcome :
-                leader.step(transaction, now, commands).outcomes()) {
+
+        for (ControlLoop.Outcome outcome : leader.step(leader.begin(), commands).outcomes()) {
             if (outcome.error() != null) {
                 verdict.unexpected(outcome.error());
             }
         }
-        state = transaction.isEmpty() ? state : transaction.commit();
-    }
-
-    private static Node node(String id) {
-        Node.Builder node = Node.newBuilder().setId(id);
-        node.getSpecBuilder().setMembership(NodeSpec.Membership.ACCEPTED);
-        node.getStatusBuilder().setState(NodeStatus.State.READY).setAddr("192.0.2.1");
-        node.getDescriptionBuilder()
-                .setHostname(id)
-                .setFeatureLevel(FeatureLevel.CURRENT)
-                .getEngineBuilder()
-                .putLabels(SkepLabel.VERSION.key(), "1");
-        return node.build();
     }
 
     private static ServiceSpec spec(String nodeId, String image) {

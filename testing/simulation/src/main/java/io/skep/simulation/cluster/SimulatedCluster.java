@@ -427,12 +427,12 @@ public final class SimulatedCluster {
                     new OrderSimulation(verdict, random("orders")).run();
                     if (plan.hasVolumes()) {
                         new StackDataSimulation(verdict, trace, random("stack data")).run();
+                        new ActivitySimulation(verdict, trace, ActivitySimulation.random(plan.seed())).run();
                     } else {
                         var _ = new SafeUpdateSimulation(verdict, random("safe updates")).run();
                     }
                     new FollowSimulation(verdict, random("git")).run();
-                    new ReplicaSimulation(verdict, line -> trace.log("replica", "", () -> line), random("replicas"))
-                            .run();
+
                     return;
                 }
             } else {

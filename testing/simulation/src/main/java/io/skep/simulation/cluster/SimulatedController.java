@@ -212,8 +212,7 @@ final class SimulatedController implements TaskController {
         try {
             for (VolumeClaim claim : VolumeClaims.pinned(task)) {
                 SimulatedVolumes.Copy copy = world.volumes().find(task.getNodeId(), claim.getName());
-                VolumeClaims.require(
-                        claim, copy != null, copy != null && copy.uid.equals(claim.getUid()) ? copy.generation : 0);
+                VolumeClaims.require(claim, copy != null, copy == null ? 0 : copy.generation(claim));
             }
             return true;
         } catch (TaskFailure e) {
@@ -246,8 +245,7 @@ final class SimulatedController implements TaskController {
             }
             for (VolumeClaim claim : VolumeClaims.pinned(task)) {
                 SimulatedVolumes.Copy copy = world.volumes().open(task.getNodeId(), claim.getName());
-                copy.uid = claim.getUid();
-                copy.generation = claim.getGeneration();
+                copy.mark(claim);
             }
             container.start();
         }

@@ -1,22 +1,27 @@
 package io.skep.simulation.cluster;
 
-import io.grpc.Status;
 import io.skep.agent.exec.ReplicaDevice;
-import io.skep.wire.Peer;
+import io.skep.agent.exec.ReplicaDevice.Peer;
+import io.skep.simulation.environment.SimulatedVolumes;
+import io.skep.simulation.environment.SimulatedVolumes.Content;
 import java.io.IOException;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A model of one node's DRBD resource: its disk states, handshake and fencing, and the writes that its disk has. */
-final class SimulatedReplica implements ReplicaDevice {
-    final Set<Integer> writes = new HashSet<>();
+final class SimulatedReplica implements ReplicaDevice, SimulatedVolumes.Copy {
+    private final String id;
+
+    /** Learns when the file system is mounted or unmounted. */
+    private final BiConsumer<SimulatedReplica, Boolean> onMount;
 
     /** Runs before each call, so that faults and writes happen between any two. */
     private final Runnable meanwhile;
 
     // On disk.
+    private Content content = Content.EMPTY;
     private boolean created;
+    private boolean damaged;
     private Disk stored = Disk.INCONSISTENT;
     /** It has begun a new data generation, which its peer lacks. */
     private boolean ahead;
@@ -34,20 +39,35 @@ final class SimulatedReplica implements ReplicaDevice {
     private @Nullable SimulatedReplica linked;
     private boolean syncTarget;
 
-    SimulatedReplica(Runnable meanwhile) {
+    SimulatedReplica(String id, BiConsumer<SimulatedReplica, Boolean> onMount, Runnable meanwhile) {
+        this.id = id;
+        this.onMount = onMount;
         this.meanwhile = meanwhile;
     }
 
     /** Makes it the first primary of a new volume. */
-    void format() {
+    void format(Content data) {
+        content = data;
         created = true;
         primary = true;
         ahead = true;
         setDisk(Disk.UP_TO_DATE);
     }
 
+    boolean isCreated() {
+        return created;
+    }
+
+    private void setMounted(boolean next) {
+        if (mounted != next) {
+            mounted = next;
+            onMount.accept(this, next);
+        }
+    }
+
     private void setDisk(Disk state) {
         disk = state;
+        damaged &= state != Disk.UP_TO_DATE;
         stored = state == Disk.UP_TO_DATE ? Disk.CONSISTENT : state;
     }
 
@@ -59,6 +79,11 @@ final class SimulatedReplica implements ReplicaDevice {
         return disk == Disk.UP_TO_DATE;
     }
 
+    /** Returns whether it has yet to recover from a disk error. */
+    boolean isDamaged() {
+        return damaged;
+    }
+
     boolean isLinked() {
         return linked != null;
     }
@@ -67,23 +92,40 @@ final class SimulatedReplica implements ReplicaDevice {
         return peer == null ? "" : peer.nodeId();
     }
 
-    /** Returns the writes that the application could read just before, or null if this one is not acknowledged. */
-    @Nullable
-    Set<Integer> write(int number) {
-        SimulatedReplica other = linked;
-        SimulatedReplica source = disk == Disk.UP_TO_DATE ? this : other;
-        if (!primary || !mounted || frozen || source == null || source.disk != Disk.UP_TO_DATE) {
-            return null;
+    @Override
+    public String replicaId() {
+        return id;
+    }
+
+    @Override
+    public boolean isBlocked() {
+        return !primary || !mounted || frozen || !source().isUpToDate();
+    }
+
+    /** A primary without a usable disk reads from its peer. */
+    private SimulatedReplica source() {
+        return !primary || isUpToDate() || linked == null ? this : linked;
+    }
+
+    @Override
+    public Content content() {
+        return source().content;
+    }
+
+    @Override
+    public void store(Content next) {
+        if (isBlocked()) {
+            throw new IllegalStateException("replica " + id + " takes no writes");
         }
-        Set<Integer> seen = Set.copyOf(source.writes);
-        source.writes.add(number);
-        SimulatedReplica copy = disk == Disk.UP_TO_DATE ? other : this;
+        SimulatedReplica source = source();
+        source.content = next;
+        SimulatedReplica copy = disk == Disk.UP_TO_DATE ? linked : this;
         if (copy != null && copy.hasDisk()) {
-            copy.writes.add(number);
+            // A disk that is still catching up lacks the earlier writes.
+            copy.content = copy.isUpToDate() ? next : copy.content;
         } else {
             source.ahead = true;
         }
-        return seen;
     }
 
     /** Connects two resources that name each other, and compares their data. */
@@ -140,8 +182,7 @@ final class SimulatedReplica implements ReplicaDevice {
     void catchUp() {
         SimulatedReplica source = linked;
         if (syncTarget && source != null && hasDisk() && source.disk == Disk.UP_TO_DATE) {
-            writes.clear();
-            writes.addAll(source.writes);
+            content = source.content;
             setDisk(Disk.UP_TO_DATE);
             source.ahead = false;
             syncTarget = false;
@@ -172,6 +213,7 @@ final class SimulatedReplica implements ReplicaDevice {
                 stored = Disk.OUTDATED;
             }
             disk = Disk.FAILED;
+            damaged = true;
             syncTarget = false;
             if (other != null) {
                 other.syncTarget = false;
@@ -183,7 +225,7 @@ final class SimulatedReplica implements ReplicaDevice {
         loseLink();
         disk = Disk.DOWN;
         primary = false;
-        mounted = false;
+        setMounted(false);
         frozen = false;
         permitted = false;
         peer = null;
@@ -268,7 +310,7 @@ final class SimulatedReplica implements ReplicaDevice {
     @Override
     public void mount() {
         meanwhile.run();
-        mounted = primary;
+        setMounted(primary);
     }
 
     @Override
@@ -277,7 +319,7 @@ final class SimulatedReplica implements ReplicaDevice {
         if (frozen || disk == Disk.FAILED) {
             losePower();
         }
-        mounted = false;
+        setMounted(false);
         primary = false;
     }
 

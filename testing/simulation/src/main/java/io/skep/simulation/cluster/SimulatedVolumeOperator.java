@@ -3,7 +3,7 @@ package io.skep.simulation.cluster;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.simulation.environment.SimulatedProcess;
 import io.skep.simulation.environment.SimulatedVolumes;
-import io.skep.simulation.invariants.VolumeRules;
+import io.skep.simulation.invariants.VolumeObserver;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeMark;
@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out a node's volume operations on {@link SimulatedVolumes}. A source sends its last pass when the leader says
@@ -26,6 +28,9 @@ import java.util.stream.Stream;
 final class SimulatedVolumeOperator implements VolumeOperator {
     private static final int STEP_MILLIS_MAX = 800;
     private static final int FAILURE_ONE_IN = 12;
+
+    /** Takes the place of a checkpoint that has been restored. */
+    private static final long USED = -1;
 
     /** The node that carries out the operations. */
     interface Machine {
@@ -36,15 +41,17 @@ final class SimulatedVolumeOperator implements VolumeOperator {
 
         boolean hasFileSystem();
 
+        boolean stopsTasksFor(VolumeJob backup);
+
         List<VolumeMark> marks();
     }
 
     private final SimulatedVolumes volumes;
-    private final VolumeRules containers;
+    private final VolumeObserver containers;
     private final Machine machine;
     private final Random random;
 
-    SimulatedVolumeOperator(SimulatedVolumes volumes, VolumeRules containers, Machine machine, Random random) {
+    SimulatedVolumeOperator(SimulatedVolumes volumes, VolumeObserver containers, Machine machine, Random random) {
         this.volumes = volumes;
         this.containers = containers;
         this.machine = machine;
@@ -67,6 +74,12 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             @Override
             public boolean hasFileSystem() {
                 return world.hasFileSystem(process.host());
+            }
+
+            // These services have no backup labels.
+            @Override
+            public boolean stopsTasksFor(VolumeJob backup) {
+                return random.nextBoolean();
             }
 
             @Override
@@ -92,7 +105,9 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                     case JOB -> run::startJob;
                     case CHECKPOINT -> run::startCheckpoint;
                     case RESTORE_CHECKPOINT -> run::restoreCheckpoint;
-                    case PULL, DISCARD_CHECKPOINT -> () -> run.report(State.SUCCEEDED);
+                    case DISCARD_CHECKPOINT -> run::discardCheckpoint;
+                    case RENAME -> run::rename;
+                    case PULL -> () -> run.report(State.SUCCEEDED);
                     default ->
                         throw new IllegalArgumentException(
                                 "operation " + operation.getKindCase() + " is not simulated");
@@ -127,10 +142,39 @@ final class SimulatedVolumeOperator implements VolumeOperator {
 
         void later(Runnable step) {
             machine.later(() -> {
-                if (!cancelled) {
+                if (cancelled) {
+                    return;
+                }
+                if (copies().anyMatch(SimulatedVolumes.Copy::isBlocked)) {
+                    later(step);
+                } else {
                     step.run();
                 }
             });
+        }
+
+        private SimulatedVolumes.@Nullable Copy find(VolumeClaim claim) {
+            return volumes.find(operation.getNodeId(), SimulatedVolumes.source(claim));
+        }
+
+        private Stream<SimulatedVolumes.Copy> copies() {
+            return operation.getVolumesList().stream().flatMap(claim -> Stream.ofNullable(find(claim)));
+        }
+
+        /** Fails the operation unless exactly the claimed replicas are mounted. */
+        private boolean requireReplicas() {
+            for (VolumeClaim claim : operation.getVolumesList()) {
+                SimulatedVolumes.Copy copy = find(claim);
+                if (!claim.getReplicaId().equals(copy == null ? "" : copy.replicaId())) {
+                    fail(
+                            claim.getReplicaId().isEmpty()
+                                    ? "the volume is still replicated"
+                                    : "its replica is not mounted",
+                            false);
+                    return false;
+                }
+            }
+            return true;
         }
 
         private void report(State state) {
@@ -154,8 +198,10 @@ final class SimulatedVolumeOperator implements VolumeOperator {
         }
 
         void catchUp() {
-            report(State.READY);
-            later(this::send);
+            if (requireReplicas()) {
+                report(State.READY);
+                later(this::send);
+            }
         }
 
         private void send() {
@@ -171,17 +217,17 @@ final class SimulatedVolumeOperator implements VolumeOperator {
         private void sendLastPass() {
             Map<String, Long> data = new HashMap<>();
             for (VolumeClaim claim : operation.getVolumesList()) {
-                SimulatedVolumes.Copy copy = volumes.find(operation.getNodeId(), claim.getName());
+                SimulatedVolumes.Copy copy = find(claim);
                 if (copy == null && claim.getData() != VolumeRecord.Data.NEW) {
                     fail("volume " + claim.getName() + " is missing", false);
                     return;
                 }
                 // As on a real node: a task that the leader rejected counts as stopped before its container is.
-                if (containers.isWritten(operation.getNodeId(), claim.getName())) {
+                if (containers.isWritten(operation.getNodeId(), SimulatedVolumes.source(claim))) {
                     fail("a container writes to volume " + claim.getName(), false);
                     return;
                 }
-                data.put(claim.getName(), copy == null ? 0 : copy.lastWrite);
+                data.put(SimulatedVolumes.source(claim), copy == null ? 0 : copy.lastWrite());
             }
             volumes.transfers.putIfAbsent(attempt(), data);
         }
@@ -191,7 +237,9 @@ final class SimulatedVolumeOperator implements VolumeOperator {
                 return;
             }
             for (VolumeClaim claim : operation.getVolumesList()) {
-                if (volumes.find(operation.getNodeId(), claim.getName()) != null
+                // What a host path has is set aside.
+                if (find(claim) != null
+                        && claim.getHostPath().isEmpty()
                         && !operation.getReceive().getReplaceList().contains(claim.getName())) {
                     fail("volume " + claim.getName() + " exists", false);
                     return;
@@ -205,19 +253,18 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             } else {
                 data.forEach((name, lastWrite) -> volumes.install(operation.getNodeId(), name, lastWrite));
                 for (VolumeClaim claim : operation.getVolumesList()) {
-                    SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), claim.getName());
-                    copy.uid = claim.getUid();
-                    copy.generation = claim.getGeneration();
+                    SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), SimulatedVolumes.source(claim));
+                    copy.mark(claim);
                 }
                 later(() -> report(State.SUCCEEDED));
             }
         }
 
-        /** Half of the backups stop the tasks, as all restores do. */
         void startJob() {
             if (SimulatedVolumes.isShared(operation.getVolumes(0).getName()) && !machine.hasFileSystem()) {
                 fail("this node has no cluster file system", false);
-            } else if (operation.getJob().getJob().getRestore() || random.nextBoolean()) {
+            } else if (operation.getJob().getJob().getRestore()
+                    || machine.stopsTasksFor(operation.getJob().getJob())) {
                 report(State.READY);
                 later(this::finishJob);
             } else {
@@ -234,7 +281,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             } else if (isMounted()) {
                 fail("the volume is in use", false);
             } else {
-                swap(operation.getVolumes(0).getName(), job);
+                swap(SimulatedVolumes.source(operation.getVolumes(0)), job);
             }
         }
 
@@ -261,63 +308,110 @@ final class SimulatedVolumeOperator implements VolumeOperator {
 
         private long generation(String name) {
             SimulatedVolumes.Copy copy = volumes.find(operation.getNodeId(), name);
-            return copy == null ? 0 : copy.generation;
+            return copy == null ? 0 : copy.content().generation();
         }
 
         private void install(String name, VolumeJob job) {
-            volumes.install(operation.getNodeId(), name, Long.parseLong(job.getSnapshot(), 16));
+            if (!requireReplicas()) {
+                return;
+            } else if (SimulatedVolumes.isShared(name)) {
+                // A writer that is cut off keeps the former directory.
+                volumes.delete(operation.getNodeId(), name);
+            }
             SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), name);
+            copy.store(new SimulatedVolumes.Content(
+                    Long.parseLong(job.getSnapshot(), 16), "", 0, copy.content().checkpoints()));
             // An extra write distinguishes the restored data from the original.
-            copy.lastWrite = volumes.restores.computeIfAbsent(job.getId(), _ -> volumes.write(copy));
+            copy.setLastWrite(volumes.restores.computeIfAbsent(job.getId(), _ -> volumes.write(copy)));
             containers.onRestore(operation.getNodeId(), name);
             later(() -> report(State.SUCCEEDED));
         }
 
         /** A snapshot's ID is the number of the last write that it contains. */
         private void backUp() {
-            SimulatedVolumes.Copy copy =
-                    volumes.find(operation.getNodeId(), operation.getVolumes(0).getName());
+            SimulatedVolumes.Copy copy = find(operation.getVolumes(0));
             if (copy == null) {
                 fail("the volume is missing", false);
             } else {
                 var _ = context.report(VolumeReport.newBuilder()
                         .setState(State.SUCCEEDED)
-                        .setSnapshot("%08x".formatted(copy.lastWrite))
+                        .setSnapshot("%08x".formatted(copy.lastWrite()))
                         .build());
             }
         }
 
         void startCheckpoint() {
-            report(State.READY);
-            later(this::finishCheckpoint);
+            if (requireReplicas()) {
+                VolumeOperation.Checkpoint wanted = operation.getCheckpoint();
+                discard(id ->
+                        !id.equals(wanted.getId()) && !wanted.getKeepIdsList().contains(id));
+                report(State.READY);
+                later(this::finishCheckpoint);
+            }
         }
 
         private void finishCheckpoint() {
             if (!operation.getCheckpoint().getLast()) {
                 later(this::finishCheckpoint);
-                return;
+            } else if (requireReplicas()) {
+                for (VolumeClaim claim : operation.getVolumesList()) {
+                    SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), SimulatedVolumes.source(claim));
+                    copy.changeCheckpoints(
+                            all -> all.putIfAbsent(operation.getCheckpoint().getId(), copy.lastWrite()));
+                }
+                report(State.SUCCEEDED);
             }
-            for (VolumeClaim claim : operation.getVolumesList()) {
-                SimulatedVolumes.Copy copy = volumes.find(operation.getNodeId(), claim.getName());
-                volumes.checkpoints.put(
-                        operation.getCheckpoint().getId() + "/" + claim.getName(), copy == null ? 0 : copy.lastWrite);
-            }
-            report(State.SUCCEEDED);
         }
 
         /** A checkpoint is used up, so that a repeated operation changes nothing. */
         void restoreCheckpoint() {
+            String id = operation.getRestoreCheckpoint().getId();
             if (isMounted()) {
                 fail("the volume is in use", true);
+            } else if (copies().filter(copy -> copy.content().checkpoints().containsKey(id))
+                            .count()
+                    < operation.getVolumesCount()) {
+                fail("the copy from before the update is missing", false);
+            } else {
+                operation.getVolumesList().forEach(claim -> restoreCheckpoint(SimulatedVolumes.source(claim), id));
+                later(() -> report(State.SUCCEEDED));
+            }
+        }
+
+        private void restoreCheckpoint(String name, String id) {
+            SimulatedVolumes.Copy copy = volumes.open(operation.getNodeId(), name);
+            long saved = copy.content().checkpoints().getOrDefault(id, USED);
+            if (saved == USED) {
                 return;
             }
-            for (VolumeClaim claim : operation.getVolumesList()) {
-                Long saved = volumes.checkpoints.remove(
-                        operation.getRestoreCheckpoint().getId() + "/" + claim.getName());
-                if (saved != null) {
-                    volumes.open(operation.getNodeId(), claim.getName()).lastWrite = saved;
-                    containers.onRestore(operation.getNodeId(), claim.getName());
-                }
+            copy.setLastWrite(saved);
+            copy.changeCheckpoints(all -> all.put(id, USED));
+            if (operation.getRestoreCheckpoint().getKeptSuffix().startsWith(".replaced-")) {
+                containers.onRestore(operation.getNodeId(), name);
+            } else {
+                containers.onUndo(operation.getNodeId(), name);
+            }
+        }
+
+        void discardCheckpoint() {
+            discard(operation.getDiscardCheckpoint()::equals);
+            report(State.SUCCEEDED);
+        }
+
+        private void discard(Predicate<String> ids) {
+            copies().forEach(copy -> copy.changeCheckpoints(all -> all.keySet().removeIf(ids)));
+        }
+
+        void rename() {
+            SimulatedVolumes.Copy from = find(operation.getVolumes(0));
+            VolumeClaim to = operation.getVolumes(1);
+            if (from == null ? find(to) == null : isMounted()) {
+                fail(from == null ? "the volume is missing" : "the volume is in use", false);
+                return;
+            } else if (from != null) {
+                volumes.put(operation.getNodeId(), to.getName(), from);
+                from.mark(to);
+                volumes.delete(operation.getNodeId(), operation.getVolumes(0).getName());
             }
             later(() -> report(State.SUCCEEDED));
         }
@@ -334,7 +428,7 @@ final class SimulatedVolumeOperator implements VolumeOperator {
         /** The engine neither replaces nor deletes a volume that a running container has mounted. */
         private boolean isMounted() {
             return operation.getVolumesList().stream()
-                    .anyMatch(claim -> containers.isMounted(operation.getNodeId(), claim.getName()));
+                    .anyMatch(claim -> containers.isMounted(operation.getNodeId(), SimulatedVolumes.source(claim)));
         }
     }
 }

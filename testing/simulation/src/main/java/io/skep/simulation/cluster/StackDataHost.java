@@ -4,18 +4,17 @@ import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeClaims;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerTransport;
-import io.skep.control.volume.VolumeOperations;
 import io.skep.simulation.environment.SimulatedVolumes;
-import io.skep.simulation.invariants.DataIdentityRules;
 import io.skep.simulation.invariants.TaskPredicates;
+import io.skep.simulation.invariants.VolumeObserver;
 import io.skep.simulation.invariants.VolumePredicates;
-import io.skep.simulation.invariants.VolumeRules;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;
 import io.skep.wire.ReportTaskStatus;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeMark;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
@@ -27,30 +26,33 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
- * A node of {@link StackDataSimulation}. It advances its tasks and volume operations by at most one step per turn, and
- * goes on with both while it is cut off.
+ * A node of {@link StackDataSimulation} or {@link ActivitySimulation}. It advances its tasks and volume operations by
+ * at most one step per turn, and goes on with both while it is cut off.
  */
 final class StackDataHost implements SimulatedVolumeOperator.Machine {
     final String id;
 
     private final SimulatedVolumes volumes;
-    private final VolumeRules containers;
-    private final DataIdentityRules identity;
+    private final VolumeObserver containers;
+    private final Consumer<Task> onStart;
     private final Random random;
     private final VolumeOperator operator;
     private final Map<String, TaskState> statuses = new TreeMap<>();
+    private final Map<String, Task> running = new TreeMap<>();
     private final Map<String, Run> runs = new TreeMap<>();
     private final List<Runnable> steps = new ArrayList<>();
     private boolean faulty;
 
     StackDataHost(
-            String id, SimulatedVolumes volumes, VolumeRules containers, DataIdentityRules identity, Random random) {
+            String id, SimulatedVolumes volumes, VolumeObserver containers, Consumer<Task> onStart, Random random) {
         this.id = id;
         this.volumes = volumes;
         this.containers = containers;
-        this.identity = identity;
+        this.onStart = onStart;
         this.random = random;
         this.operator = new SimulatedVolumeOperator(volumes, containers, this, random);
     }
@@ -77,23 +79,26 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
             throw new UnsupportedOperationException("transfers are not simulated");
         }
 
-        void send(VolumeOperation operation, List<Command> reports) {
+        void send(VolumeOperation operation, Predicate<Command> leader) {
             execution.update(operation);
             if (!waiting.isEmpty()) {
-                reports.add(Command.newBuilder()
-                        .setReportVolume(unsent.toBuilder()
-                                .setNodeId(id)
-                                .setOperationId(operation.getId())
-                                .setStack(operation.getStack())
-                                .setVolume(
-                                        operation.getVolumesCount() == 0
-                                                ? ""
-                                                : operation.getVolumes(0).getName()))
-                        .build());
-                waiting.forEach(each -> each.complete(true));
+                boolean current = leader.test(reportOn(operation, unsent.toBuilder()));
+                waiting.forEach(each -> each.complete(current));
                 waiting.clear();
             }
         }
+    }
+
+    static Command reportOn(VolumeOperation operation, VolumeReport.Builder report) {
+        return Command.newBuilder()
+                .setReportVolume(report.setNodeId(operation.getNodeId())
+                        .setOperationId(operation.getId())
+                        .setStack(operation.getStack())
+                        .setVolume(
+                                operation.getVolumesCount() == 0
+                                        ? ""
+                                        : operation.getVolumes(0).getName()))
+                .build();
     }
 
     @Override
@@ -112,14 +117,30 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
     }
 
     @Override
+    public boolean stopsTasksFor(VolumeJob backup) {
+        return backup.getMode() == VolumeJob.Mode.STOP;
+    }
+
+    @Override
     public List<VolumeMark> marks() {
         return volumes.marks(id);
     }
 
-    void losePower() {
+    /** Ends the operations, while the containers go on. */
+    void stopDaemon() {
         steps.clear();
         runs.clear();
-        statuses.replaceAll((task, status) -> status == TaskState.RUNNING ? exit(task, TaskState.FAILED) : status);
+    }
+
+    void losePower() {
+        stopDaemon();
+        kill(_ -> true);
+    }
+
+    void kill(Predicate<Task> which) {
+        for (Task task : running.values().stream().filter(which).toList()) {
+            statuses.put(task.getId(), exit(task.getId(), TaskState.FAILED));
+        }
     }
 
     /** Continues the operations that have begun. While there are faults, a step may take several turns. */
@@ -140,23 +161,28 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
         return faulty && random.nextInt(3) == 0;
     }
 
-    /** Follows the assignments of a state, and returns the node's reports. */
-    List<Command> synchronize(ClusterState state) {
-        List<Command> reports = new ArrayList<>();
-        reportTasks(state, reports);
-        List<VolumeOperation> assigned = VolumeOperations.ofNode(state, id);
+    /**
+     * Follows the assignments of a state, except for replicas.
+     *
+     * @param leader takes a report, and returns whether its operation is current
+     */
+    void synchronize(ClusterState state, List<VolumeOperation> operations, Predicate<Command> leader) {
+        reportTasks(state, leader);
+        List<VolumeOperation> assigned =
+                operations.stream().filter(operation -> !operation.hasReplica()).toList();
         for (String known : List.copyOf(runs.keySet())) {
             if (assigned.stream().noneMatch(operation -> operation.getId().equals(known))) {
                 Objects.requireNonNull(runs.remove(known)).execution.cancel();
             }
         }
         for (VolumeOperation operation : assigned) {
-            runs.computeIfAbsent(operation.getId(), _ -> new Run(operation)).send(operation, reports);
+            if (runs.containsKey(operation.getId()) || leader.test(reportOn(operation, VolumeReport.newBuilder()))) {
+                runs.computeIfAbsent(operation.getId(), _ -> new Run(operation)).send(operation, leader);
+            }
         }
-        return reports;
     }
 
-    private void reportTasks(ClusterState state, List<Command> reports) {
+    private void reportTasks(ClusterState state, Predicate<Command> leader) {
         List<Task> tasks = state.tasksOfNode(id).stream()
                 .filter(task -> task.getStatus().getStateValue() >= TaskState.ASSIGNED_VALUE
                         && task.getStatus().getStateValue() <= TaskState.RUNNING_VALUE)
@@ -165,7 +191,7 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
         for (String known : List.copyOf(statuses.keySet())) {
             if (tasks.stream().noneMatch(task -> task.getId().equals(known))) {
                 statuses.remove(known);
-                containers.onContainerExit(known);
+                var _ = exit(known, TaskState.SHUTDOWN);
             }
         }
         ReportTaskStatus.NodeReport.Builder report =
@@ -184,14 +210,14 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
             }
         }
         if (report.getUpdatesCount() > 0) {
-            reports.add(Command.newBuilder()
+            var _ = leader.test(Command.newBuilder()
                     .setReportTaskStatus(ReportTaskStatus.newBuilder().addNodes(report))
                     .build());
         }
     }
 
     private TaskState advance(Task task, TaskState status) {
-        if (status.getNumber() > TaskState.RUNNING_VALUE) {
+        if (status.getNumber() > TaskState.RUNNING_VALUE || isBlocked(task)) {
             return status;
         } else if (!TaskPredicates.isWanted(task)) {
             return exit(task.getId(), TaskState.SHUTDOWN);
@@ -204,25 +230,34 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
         VolumePredicates.mounted(task).forEach(name -> volumes.open(id, name));
         for (VolumeClaim claim : VolumeClaims.pinned(task)) {
             SimulatedVolumes.Copy copy = volumes.open(id, claim.getName());
-            copy.uid = claim.getUid();
-            copy.generation = claim.getGeneration();
+            copy.mark(claim);
         }
         containers.onContainerStart(task);
-        identity.onContainerStart(task);
+        onStart.accept(task);
+        running.put(task.getId(), task);
         return TaskState.RUNNING;
     }
 
     private TaskState exit(String taskId, TaskState status) {
+        running.remove(taskId);
         containers.onContainerExit(taskId);
         return status;
+    }
+
+    private boolean isBlocked(Task task) {
+        return VolumePredicates.mounted(task).stream()
+                .map(name -> volumes.find(id, name))
+                .anyMatch(copy -> copy != null && copy.isBlocked());
     }
 
     private boolean acceptsVolumes(Task task) {
         try {
             for (VolumeClaim claim : VolumeClaims.pinned(task)) {
                 SimulatedVolumes.Copy copy = volumes.find(id, claim.getName());
-                VolumeClaims.require(
-                        claim, copy != null, copy != null && copy.uid.equals(claim.getUid()) ? copy.generation : 0);
+                if (!claim.getReplicaId().equals(copy == null ? "" : copy.replicaId())) {
+                    return false;
+                }
+                VolumeClaims.require(claim, copy != null, copy == null ? 0 : copy.generation(claim));
             }
             return true;
         } catch (TaskFailure _) {

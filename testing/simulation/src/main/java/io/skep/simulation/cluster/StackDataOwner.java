@@ -141,6 +141,7 @@ final class StackDataOwner {
         spec.getTaskBuilder()
                 .getContainerBuilder()
                 .setImage("app:" + version++ + (broken ? SafeUpdateSimulation.BROKEN : ""));
+        spec.getAnnotationsBuilder().putLabels(SkepLabel.BACKUP.key(), version % 2 == 0 ? "stop" : "pause");
         if (keepsVolumes) {
             spec.getAnnotationsBuilder().putLabels(SkepLabel.VOLUMES.key(), MountLabels.KEEP);
         }

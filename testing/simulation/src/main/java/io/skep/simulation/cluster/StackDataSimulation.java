@@ -2,8 +2,6 @@ package io.skep.simulation.cluster;
 
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
-import io.skep.simulation.environment.InvariantViolation;
-import io.skep.simulation.environment.LogCapture;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.simulation.invariants.PendingTaskCheck;
@@ -51,29 +49,24 @@ final class StackDataSimulation {
     }
 
     void run() {
-        // The log of this control loop does not belong in the trace of the simulated cluster.
-        LogCapture.Sink sink = LogCapture.sink();
-        LogCapture.setSink(null);
-        try {
-            owner.deploy();
-            recover();
-            redeploy(false);
-            recover();
-            redeploy(true);
-            recover();
-            int outageAt = random.nextInt(OVERLAPS);
-            for (int i = 0; i < OVERLAPS; i++) {
-                if (i == outageAt) {
-                    loseOwnerForLong();
-                    recover();
-                }
-                overlap();
+        SteppedLeader.runQuietly(verdict, this::runScenarios);
+    }
+
+    private void runScenarios() {
+        owner.deploy();
+        recover();
+        redeploy(false);
+        recover();
+        redeploy(true);
+        recover();
+        int outageAt = random.nextInt(OVERLAPS);
+        for (int i = 0; i < OVERLAPS; i++) {
+            if (i == outageAt) {
+                loseOwnerForLong();
                 recover();
             }
-        } catch (InvariantViolation _) {
-            // The verdict has it.
-        } finally {
-            LogCapture.setSink(sink);
+            overlap();
+            recover();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.simulation.environment;
 
+import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeMark;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -8,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,16 +22,74 @@ public final class SimulatedVolumes {
 
     public static final String FILE_SYSTEM_ID = "pool";
 
-    /** One volume on one node. */
-    public static final class Copy {
-        /** 0 if the volume is empty. */
-        public long lastWrite;
+    /**
+     * What the directory of a volume contains.
+     *
+     * @param lastWrite 0 if the volume is empty
+     * @param uid the record that the generation belongs to
+     * @param generation what the node has marked it with, or 0
+     * @param checkpoints the data that safe updates have copied, by their IDs
+     */
+    public record Content(long lastWrite, String uid, long generation, Map<String, Long> checkpoints) {
+        public static final Content EMPTY = new Content(0, "", 0, Map.of());
+    }
 
-        /** The generation that the node has marked it with, or 0. */
-        public long generation;
+    /** One volume on one node, in a directory or in a replica. */
+    public interface Copy {
+        Content content();
 
-        /** The record that the generation belongs to. */
-        public String uid = "";
+        void store(Content content);
+
+        /** Returns whether its reads and writes hang. */
+        default boolean isBlocked() {
+            return false;
+        }
+
+        default String replicaId() {
+            return "";
+        }
+
+        default long lastWrite() {
+            return content().lastWrite();
+        }
+
+        default void setLastWrite(long write) {
+            store(new Content(
+                    write, content().uid(), content().generation(), content().checkpoints()));
+        }
+
+        /** Returns its generation of a claim's record, or 0. */
+        default long generation(VolumeClaim claim) {
+            return content().uid().equals(claim.getUid()) ? content().generation() : 0;
+        }
+
+        default void mark(VolumeClaim claim) {
+            store(new Content(
+                    lastWrite(),
+                    claim.getUid(),
+                    claim.getGeneration(),
+                    content().checkpoints()));
+        }
+
+        default void changeCheckpoints(Consumer<Map<String, Long>> change) {
+            Map<String, Long> checkpoints = new TreeMap<>(content().checkpoints());
+            change.accept(checkpoints);
+            store(new Content(lastWrite(), content().uid(), content().generation(), checkpoints));
+        }
+    }
+
+    private static final class Directory implements Copy {
+        private Content content = Content.EMPTY;
+
+        @Override
+        public Content content() {
+            return content;
+        }
+
+        @Override
+        public void store(Content next) {
+            content = next;
+        }
     }
 
     /** By volume name, then by node ID. */
@@ -44,9 +104,6 @@ public final class SimulatedVolumes {
     /** The data that each restore has put in place, by job ID. */
     public final Map<String, Long> restores = new HashMap<>();
 
-    /** The data that safe updates have copied, by the update's ID and the volume's name. */
-    public final Map<String, Long> checkpoints = new HashMap<>();
-
     /** By shared volume, the IDs of the writer tasks that have not confirmed their exit. */
     private final Map<String, Set<String>> writerMarks = new HashMap<>();
 
@@ -55,6 +112,11 @@ public final class SimulatedVolumes {
 
     public static boolean isShared(String name) {
         return name.startsWith(SHARED_PREFIX);
+    }
+
+    /** Returns the name of a claim's copies, which is the source of their mounts. */
+    public static String source(VolumeClaim claim) {
+        return claim.getHostPath().isEmpty() ? claim.getName() : claim.getHostPath();
     }
 
     private static String location(String nodeId, String name) {
@@ -81,13 +143,17 @@ public final class SimulatedVolumes {
     /** Returns a node's copy, which is created empty if it has none. */
     public Copy open(String nodeId, String name) {
         return copies.computeIfAbsent(name, _ -> new TreeMap<>())
-                .computeIfAbsent(location(nodeId, name), _ -> new Copy());
+                .computeIfAbsent(location(nodeId, name), _ -> new Directory());
     }
 
     /** Replaces a node's copy with an unmarked one that has other data. */
     public void install(String nodeId, String name, long lastWrite) {
         delete(nodeId, name);
-        open(nodeId, name).lastWrite = lastWrite;
+        open(nodeId, name).setLastWrite(lastWrite);
+    }
+
+    public void put(String nodeId, String name, Copy copy) {
+        copies.computeIfAbsent(name, _ -> new TreeMap<>()).put(nodeId, copy);
     }
 
     public void delete(String nodeId, String name) {
@@ -96,9 +162,9 @@ public final class SimulatedVolumes {
 
     /** Writes to a copy, and returns the write's number. */
     public long write(Copy copy) {
-        predecessors.add(copy.lastWrite);
-        copy.lastWrite = predecessors.size() - 1L;
-        return copy.lastWrite;
+        predecessors.add(copy.lastWrite());
+        copy.setLastWrite(predecessors.size() - 1L);
+        return copy.lastWrite();
     }
 
     /** Returns whether {@code write} is {@code lastWrite} or one of its predecessors. */
@@ -115,11 +181,11 @@ public final class SimulatedVolumes {
         List<VolumeMark> marks = new ArrayList<>();
         copies.forEach((name, byNode) -> {
             Copy copy = byNode.get(nodeId);
-            if (copy != null && copy.generation != 0) {
+            if (copy != null && copy.content().generation() != 0) {
                 marks.add(VolumeMark.newBuilder()
                         .setName(name)
-                        .setUid(copy.uid)
-                        .setGeneration(copy.generation)
+                        .setUid(copy.content().uid())
+                        .setGeneration(copy.content().generation())
                         .build());
             }
         });

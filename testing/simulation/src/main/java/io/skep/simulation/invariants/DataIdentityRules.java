@@ -108,7 +108,7 @@ public final class DataIdentityRules {
     /** Checks a container that has made its first writes. */
     public void onContainerStart(Task task) {
         for (String name : VolumePredicates.mounted(task)) {
-            long write = volumes.open(task.getNodeId(), name).lastWrite;
+            long write = volumes.open(task.getNodeId(), name).lastWrite();
             firstWrites.computeIfAbsent(task.getId(), _ -> new HashMap<>()).put(name, write);
             Use use = expected.getOrDefault(name, Map.of()).get(task.getId());
             if (use != null && !volumes.contains(write, use.write())) {

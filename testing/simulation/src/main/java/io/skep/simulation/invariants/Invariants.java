@@ -23,9 +23,11 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.ResourceReference;
 import io.skep.wire.SecretReference;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -918,12 +920,32 @@ public final class Invariants {
                             + (volume.hasMove()
                                     ? " move to " + volume.getMove().getTargetId() + " "
                                             + volume.getMove().getPhase()
-                                    : "");
+                                    : "")
+                            + describeWork(volume);
+                case StackUpdate update ->
+                    "update " + update.getNumber() + " " + update.getPhase() + " "
+                            + (update.getUndoes().isEmpty() ? "" : "returns to its copy ") + update.getAwaited()
+                            + update.getError();
                 default -> event.kind() + " " + shortened(event.id());
             };
             text.append(event.before() == null ? "+ " : event.after() == null ? "- " : "")
                     .append(what);
         }
         return text.length() == 0 ? "request outcomes only" : text.toString();
+    }
+
+    private static String describeWork(VolumeRecord volume) {
+        ReplicaPair pair = volume.getReplication().getPair();
+        return (volume.hasJob()
+                        ? (volume.getJob().getRestore() ? " restore " : " backup ")
+                                + volume.getJob().getPhase()
+                        : "")
+                + (volume.hasRename() ? " rename " + volume.getRename().getPhase() : "")
+                + (volume.getReplication().hasPair()
+                        ? " " + pair.getState() + " epoch " + pair.getEpoch() + " standby " + pair.getStandbyId()
+                        : "")
+                + (pair.getManual() ? " manual" : "")
+                + (pair.getPrimaryOutdated() ? " outdated" : "")
+                + (pair.getPrimaryUnavailable() ? " unavailable" : "");
     }
 }

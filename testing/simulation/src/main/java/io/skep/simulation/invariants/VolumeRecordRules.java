@@ -131,10 +131,12 @@ public final class VolumeRecordRules {
         if (!isMoving(after) || !before.getMove().getId().equals(move.getId())) {
             return;
         }
+        // A move that waits takes the data as it is when its turn comes.
         require(
-                move.getVolumesList().stream()
-                        .anyMatch(moved -> moved.getName().equals(after.getName())
-                                && moved.getGeneration() == before.getGeneration()),
+                move.getPhase() == VolumeMove.Phase.WAITING
+                        || move.getVolumesList().stream()
+                                .anyMatch(moved -> moved.getName().equals(after.getName())
+                                        && moved.getGeneration() == after.getGeneration()),
                 after,
                 "is still being moved, although it was restored");
         if (isLost(change.after(), move.getSourceId()) || isLost(change.after(), move.getTargetId())) {

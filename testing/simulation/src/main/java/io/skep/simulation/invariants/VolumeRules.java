@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Only an operator's command excuses a task from seeing one: the tasks that it stops are given up, and so are their
  * writes, whenever they make them. Nothing excuses a second writer of a shared volume's directory.
  */
-public final class VolumeRules {
+public final class VolumeRules implements VolumeObserver {
     private static final String WRITERS = "single writer";
     private static final String DATA = "current data";
 
@@ -133,6 +133,7 @@ public final class VolumeRules {
     }
 
     /** A restore on the owner intentionally replaces the data, even if the node fails before it can report. */
+    @Override
     public void onRestore(String nodeId, String name) {
         VolumeRecord volume = latest.volumes().get(name);
         History history = histories.get(name);
@@ -143,11 +144,12 @@ public final class VolumeRules {
         }
     }
 
+    @Override
     public void onContainerStart(Task task) {
         for (String name : VolumePredicates.mounted(task)) {
             SimulatedVolumes.Copy copy = volumes.open(task.getNodeId(), name);
             mounts.computeIfAbsent(task.getId(), _ -> new HashMap<>()).put(name, copy);
-            long found = copy.lastWrite;
+            long found = copy.lastWrite();
             History history = histories.get(name);
             if (history == null) {
                 continue;
@@ -164,6 +166,12 @@ public final class VolumeRules {
         }
         running.put(task.getId(), task);
         write(task);
+    }
+
+    /** Here, the writes of an update's isolated tasks count as acknowledged too. */
+    @Override
+    public void onUndo(String nodeId, String name) {
+        onRestore(nodeId, name);
     }
 
     private void checkWriters(String name, History history, Task task, Task other) {
@@ -194,6 +202,7 @@ public final class VolumeRules {
                 mounts.getOrDefault(task.getId(), Map.of()).get(name));
     }
 
+    @Override
     public void onContainerExit(String taskId) {
         Task task = running.remove(taskId);
         if (task != null) {
@@ -224,13 +233,13 @@ public final class VolumeRules {
                         && volumes.find(task.getNodeId(), volume.getName()) == null);
     }
 
-    /** Returns whether a container on a node writes to a volume. */
+    @Override
     public boolean isWritten(String nodeId, String name) {
         return running.values().stream()
                 .anyMatch(task -> task.getNodeId().equals(nodeId) && VolumePredicates.writes(task, name));
     }
 
-    /** Returns whether a container on a node has a volume mounted. */
+    @Override
     public boolean isMounted(String nodeId, String name) {
         return running.values().stream()
                 .anyMatch(task -> task.getNodeId().equals(nodeId)

@@ -1,6 +1,7 @@
 package io.skep.simulation.mutation;
 
 import io.skep.linux.AtomicFiles;
+import io.skep.simulation.cluster.ActivitySimulation;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +29,8 @@ import javax.tools.ToolProvider;
 public final class PlantedBugRunner {
     /** One core runs this many seeds in less than a minute. */
     private static final int SEEDS_MAX = 150;
+
+    private static final int ACTIVITY_SEEDS_MAX = 1500;
 
     private static final String STARTS = "BROKEN: ";
 
@@ -108,7 +111,9 @@ public final class PlantedBugRunner {
                             // One thread, because two bugs are tried at a time.
                             List.of("-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=1"),
                             main,
-                            List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
+                            ActivitySimulation.RULES.contains(bug.rule())
+                                    ? List.of("--activities", "--seeds", String.valueOf(ACTIVITY_SEEDS_MAX), "--stop")
+                                    : List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             // Read to the end, because the process needs the directory until it exits.

@@ -20,7 +20,7 @@ class StackDataSimulationTest {
                     .run();
             assertThat(verdict.first()).as("seed %d", seed).isNull();
         }
-        assertThat(List.of("ORPHANED", "FINAL_COPY", "is part of a safe update", "is being moved", "- node"))
+        assertThat(List.of("ORPHANED", "FINAL_COPY", "the safe update of", "the move of", "- node"))
                 .allMatch(situation -> lines.stream().anyMatch(line -> line.contains(situation)));
     }
 }

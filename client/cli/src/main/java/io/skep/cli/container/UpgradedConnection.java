@@ -31,7 +31,7 @@ record UpgradedConnection(EngineConnection connection, InputStream input) implem
                 .set(HttpHeaderNames.UPGRADE, "tcp");
         EngineConnection connection = api.connect();
         try {
-            ApiExchange exchange = ApiExchange.send(connection, upgrade);
+            ApiExchange exchange = ApiExchange.send(connection, upgrade).afterWaiting();
             if (exchange.status() != 101) {
                 throw DaemonResponses.rejection(exchange.status(), exchange.readBody(BUFFER_BYTES));
             }

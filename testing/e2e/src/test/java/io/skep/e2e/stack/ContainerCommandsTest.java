@@ -314,8 +314,7 @@ class ContainerCommandsTest {
         Await.untilContains(() -> manager.skep("status").out(), "the update is waiting for");
         sh("skep -p safe run app sh -c 'echo finished >/data/go'").expect();
         Await.untilPrints(() -> sh("cat safe.log"), "finished");
-        sh("TAG=2 skep stack deploy safe -c safe.yaml --resolve-image never --safe")
-                .expect();
+        Await.untilSucceeds(() -> sh("skep stack history safe | grep '^2 .*succeeded'"));
         manager.skep("stack", "rm", "safe").expect();
     }
 

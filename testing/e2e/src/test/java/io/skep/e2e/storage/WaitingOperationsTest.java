@@ -8,6 +8,7 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
+import io.skep.e2e.lab.SkepCli;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -15,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -71,6 +73,25 @@ class WaitingOperationsTest {
     @AfterAll
     void close() {
         lab.close();
+    }
+
+    @Test
+    @Order(0)
+    void aCommandWaitsForARestore() throws IOException {
+        Files.writeString(data.resolve("index.html"), "defaced");
+        var restore = stalled("volume restore site_data", "the restore");
+        var run = CompletableFuture.supplyAsync(
+                () -> SkepCli.runProcess(
+                        Shell.COMMAND_TIMEOUT,
+                        Map.of("DOCKER_HOST", manager.socket()),
+                        List.of("run", "--entrypoint=cat", "site_web", "/data/index.html")),
+                Thread::startVirtualThread);
+        awaitStatus("command of stack site, for the restore");
+        Files.delete(gate);
+
+        restore.join().expect();
+        assertThat(run.join().expect()).isEqualTo("first");
+        assertThat(run.join().err()).contains("Waiting for the restore");
     }
 
     @Test

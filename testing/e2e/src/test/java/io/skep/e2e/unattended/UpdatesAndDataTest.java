@@ -7,9 +7,12 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
+import io.skep.e2e.lab.SkepCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -50,7 +53,10 @@ class UpdatesAndDataTest {
 
     private void aCommitWaitsForACommand() throws IOException {
         CompletableFuture<Shell.Result> run = CompletableFuture.supplyAsync(
-                () -> host.skep("run", "shop_app", "sh", "-c", "cd /db/data; mkfifo go; cat go >>log; rm go"),
+                () -> SkepCli.runProcess(
+                        Shell.COMMAND_TIMEOUT,
+                        Map.of("DOCKER_HOST", host.socket()),
+                        List.of("run", "shop_app", "sh", "-c", "cd /db/data; mkfifo go; cat go >>log; rm go")),
                 Thread::startVirtualThread);
         Await.untilSucceeds(() -> exec("test -p /db/data/go"));
         commit("2.0.0");
@@ -103,7 +109,7 @@ class UpdatesAndDataTest {
     }
 
     private Shell.Result exec(String script) {
-        return host.skep("exec", "shop_app", "sh", "-c", script);
+        return host.docker("exec", "shop_app.1", "sh", "-c", script);
     }
 
     private void publish(String version, String volume) {

@@ -1,6 +1,7 @@
 package io.skep.control.data;
 
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.control.activity.Activities;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.TaskStates;
@@ -174,7 +175,7 @@ public final class HostPathSurvey {
 
     /** A pinned path waits for an owner that is merely down, and a restore decides for itself. */
     private static boolean isOrphaned(ClusterState state, VolumeRecord volume) {
-        return !volume.hasHold()
+        return !new Activities(state).isBusy(volume.getName())
                 && (state.nodes().get(volume.getNodeId()) == null
                         || (volume.hasRestored() && !volume.getRestored().getUsed()));
     }

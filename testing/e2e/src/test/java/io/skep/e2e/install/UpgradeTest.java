@@ -46,13 +46,18 @@ class UpgradeTest {
 
     @Test
     void fromTheLastRelease() throws Exception {
-        upgradeUnderTraffic(
-                EarlierRelease.V0_4_0,
-                () -> assertThat(EarlierRelease.V0_4_0
-                                .skep(lab.host(3), "stack", "history", "app")
-                                .expect())
-                        .contains("succeeded"));
+        upgradeUnderTraffic(EarlierRelease.V0_4_0, () -> {
+            assertThat(EarlierRelease.V0_4_0
+                            .skep(lab.host(3), "stack", "history", "app")
+                            .expect())
+                    .contains("succeeded");
+            assertThat(lab.host(1)
+                            .skep("service", "update", "-d", "--label-add=io.skep.data.mounts=/data", "wiki_app")
+                            .expectFailure())
+                    .contains("needs feature level 7");
+        });
         awaitCurrentLevel(lab.host(1));
+        assertThat(levelInUse(lab.host(1))).as("a downgrade is still possible").isEqualTo("6\n");
         assertThat(get(lab.host(1), "/skep/data")).contains("notes_app", "wiki_app");
     }
 

@@ -72,19 +72,26 @@ final class HostPathCheck {
             return notMounted(expected.getInnerMountPoint());
         }
         boolean bare = found.lacksMount(before) && Path.of(before).startsWith(now.getMountPoint());
-        return bare && !(found.unmounted().isEmpty() && isCopy(expected, found)) ? notMounted(before) : null;
+        if (!bare || (found.unmounted().isEmpty() && isLinkToCopy(expected, found))) {
+            return null;
+        }
+        return notMounted(before) + (now.getHasFiles() ? " (a release accepts the files that are there now)" : "");
     }
 
     private static String notMounted(String mountPoint) {
         return "needs the file system at " + mountPoint + ", which is not mounted; mount it";
     }
 
-    /** Names come and go, so half of them are enough. */
-    private static boolean isCopy(HostPathState expected, Found found) {
+    /**
+     * Files in the mount point itself never count: an earlier start without the disk leaves the same names there.
+     * Elsewhere half of the names are enough, because names come and go.
+     */
+    private static boolean isLinkToCopy(HostPathState expected, Found found) {
         long kept = expected.getNameHashesList().stream()
                 .filter(found.names()::contains)
                 .count();
         return found.state().getHasFiles()
+                && !found.real().startsWith(expected.getMountPoint())
                 && (found.names().isEmpty() || (kept > 0 && kept * 2 >= expected.getNameHashesCount()));
     }
 

@@ -33,12 +33,19 @@ final class HostPathReader {
     /**
      * What is at a host path now.
      *
+     * @param real the path with its symbolic links resolved
      * @param state for a missing path, with the file system on which it would be created
      * @param names hashes of its entries' names, unless there are too many to read
      * @param mountPoints all those of the host
      * @param unmounted a mount point around the path that the host declares and has not mounted, or empty
      */
-    record Found(boolean exists, HostPathState state, List<Integer> names, List<Path> mountPoints, String unmounted) {
+    record Found(
+            boolean exists,
+            Path real,
+            HostPathState state,
+            List<Integer> names,
+            List<Path> mountPoints,
+            String unmounted) {
 
         boolean isSameDirectory(HostPathState other) {
             return exists
@@ -82,7 +89,7 @@ final class HostPathReader {
                 .map(Path::toString)
                 .findFirst()
                 .orElse("");
-        return new Found(exists, state.build(), names, points, unmounted);
+        return new Found(exists, real, state.build(), names, points, unmounted);
     }
 
     /** Returns the present state of the same directory, or the known one if the path now leads elsewhere. */

@@ -39,6 +39,8 @@ final class HostPathCheckTest {
             mnt       | umount usb                              | which is not mounted
             usb       | umount usb; touch usb/NOT-MOUNTED       | which is not mounted
             usb       | umount usb; mkdir usb/app usb/empty     | which is not mounted
+            usb       | umount usb; touch usb/app usb/empty     | accepts the files that are there
+            usb/app   | cp -a usb/app .; umount usb; mv app usb | accepts the files that are there
             usb       | umount usb; mount -o loop two usb       | is now another, empty directory
             usb/app   | mv usb/app usb/old; mkdir -p usb/app/db | is now another, empty directory
             usb/app   | rm -r usb/app                           | had files, and is missing
@@ -57,7 +59,7 @@ final class HostPathCheckTest {
             usb/app   | rm usb/app/rows; umount usb; cp one two; mount -o loop two usb   | false
             usb/empty | rmdir usb/empty; mkdir usb/empty                                 | false
             usb/app   | cp -a usb/app .; umount usb; mount -o loop two usb; mv app usb/  | true
-            usb/app   | cp -a usb/app .; umount usb; mv app usb/                         | true
+            usb/app   | cp -a usb/app .; umount usb; ln -sfn . usb                       | true
             """)
     void acceptsAnEmptiedDirectoryAndACopy(String path, String change, boolean hasFiles) throws Exception {
         HostPathState before = HostPathCheck.read(root + "/" + path).state();

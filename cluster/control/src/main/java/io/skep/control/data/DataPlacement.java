@@ -9,6 +9,7 @@ import io.skep.control.model.Constraints;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.store.ClusterState;
@@ -58,6 +59,9 @@ public final class DataPlacement {
         }
         hostPaths.addAll(HostPathPlacement.of(state, task));
         for (DataMount mount : DataMount.of(state, task)) {
+            if (isBindVolume(mount) && HostPathMount.keepsDockerPlacement(state, mount.service())) {
+                continue;
+            }
             List<DataUse> copies = DataRecords.copiesFor(state, mount);
             boolean resumed = copies.stream().noneMatch(DataRecords::isActive);
             // Once all replicas have started, they are spread as if they had no data.
@@ -73,6 +77,13 @@ public final class DataPlacement {
                 add(path, copies, false, true);
             }
         }
+    }
+
+    private boolean isBindVolume(DataMount mount) {
+        return DataRecords.isHostPath(mount.source())
+                && MountData.of(task).stream()
+                        .anyMatch(data ->
+                                data instanceof MountData.HostPath host && !host.isBind() && host.isAt(mount.target()));
     }
 
     private void add(String source, List<DataUse> copies, boolean perNode, boolean resumed) {

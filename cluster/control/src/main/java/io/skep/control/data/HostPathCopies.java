@@ -54,7 +54,11 @@ final class HostPathCopies {
                 .findFirst()
                 .or(() -> unreported(state, data, mount))
                 .orElse(null);
-        if (!mount.single() || copy == null || !copy.getState().getHasFiles()) {
+        if (!mount.single()
+                || copy == null
+                || !copy.getState().getHasFiles()
+                || copy.getState().getTemporary()
+                || HostPathMount.keepsDockerPlacement(state, mount.service())) {
             return null;
         }
         Node node = state.nodes().get(copy.getNodeId());

@@ -1,5 +1,7 @@
 package io.skep.control.data;
 
+import io.skep.common.MountLabels;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
@@ -54,6 +56,18 @@ record HostPathMount(String service, String path, Mount mount, boolean single) {
             }
         }
         return found;
+    }
+
+    /**
+     * Returns whether only other clients have deployed a service's stack. The label alone does not tell, because a
+     * volume with {@code o=bind} and a bind that any node creates do not get it.
+     */
+    static boolean keepsDockerPlacement(ClusterState state, String serviceName) {
+        Service service = state.services().byName(serviceName);
+        return service != null
+                && !MountLabels.locatesBinds(service.getSpec().getAnnotations().getLabelsMap())
+                && StackUpdates.history(state, StackUpdates.stackOf(service)).stream()
+                        .allMatch(StackUpdates::isDirect);
     }
 
     /** Such a task, as rclone's, would wait for the file system that it mounts itself. */

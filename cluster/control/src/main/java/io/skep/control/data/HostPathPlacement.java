@@ -64,7 +64,7 @@ record HostPathPlacement(ClusterState state, HostPathMount mount, DataRecord dat
     }
 
     private boolean isMissing() {
-        return !copy.getState().getTemporary() && HostPathSurvey.isMissing(state, data, copy.getNodeId());
+        return HostPathSurvey.isMissing(state, data, copy.getNodeId());
     }
 
     /**

@@ -2,21 +2,23 @@ package io.skep.control.data;
 
 import static io.skep.control.data.StackCluster.PATH;
 import static io.skep.control.data.StackCluster.answer;
-import static io.skep.control.data.StackCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.TestCluster;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
+import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.StartStackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateVolume;
@@ -151,6 +153,85 @@ final class HostPathPlacementTest {
 
         assertThat(stack.nodes(DB)).containsExactly("a");
         assertThat(stack.findings()).isEmpty();
+    }
+
+    @Test
+    void itLeavesFilesThatARebootWouldDelete() {
+        runOnB(spec(DB, 1, PATH), true);
+        Task.Builder task = task().toBuilder();
+        task.getStatusBuilder()
+                .getContainerBuilder()
+                .getStorageBuilder()
+                .getPathsBuilder(0)
+                .setTemporary(true);
+        cluster.change(transaction -> transaction.put(Kind.TASK, task.build()));
+
+        stack.setUp("b", false);
+
+        assertThat(stack.nodes(DB)).containsExactly("a");
+    }
+
+    @Test
+    void aStackOfTheDockerCliFailsOver() {
+        runOnB(StackCluster.spec(DB, 1, PATH), true);
+
+        stack.setUp("b", false);
+
+        assertThat(stack.nodes(DB)).containsExactly("a");
+        assertThat(ExpectedPaths.applyTo(
+                                cluster.state(),
+                                task().toBuilder().clearStatus().build())
+                        .getWatchedPaths(0)
+                        .getExpected()
+                        .getHasFiles())
+                .isFalse();
+    }
+
+    @Test
+    void aBindVolumeDoesNotTieAStackOfTheDockerCliToItsNode() {
+        runOnB(withBindVolume(), true);
+        stack.remove(DB);
+        stack.setUp("b", false);
+
+        stack.deploy(withBindVolume());
+
+        assertThat(stack.nodes(DB)).containsExactly("a");
+    }
+
+    @Test
+    void itWaitsForABindVolumeOnceSkepHasDeployedItsStack() {
+        runOnB(withBindVolume(), true);
+        assertThat(cluster.rejection(Command.newBuilder()
+                        .setChangeStackUpdate(ChangeStackUpdate.newBuilder()
+                                .setStack("shop")
+                                .setStart(StartStackUpdate.newBuilder()
+                                        .setPlain(true)
+                                        .addServices(stack.service(DB).getSpec())))))
+                .isNull();
+        stack.settle();
+
+        stack.setUp("b", false);
+
+        assertThat(stack.reason(DB)).startsWith("host path /srv/shop had files on node b");
+    }
+
+    private static ServiceSpec.Builder withBindVolume() {
+        ServiceSpec.Builder spec = StackCluster.spec(DB, 1, "shop_files");
+        spec.getTaskBuilder()
+                .getContainerBuilder()
+                .getMountsBuilder(0)
+                .getVolumeOptionsBuilder()
+                .getDriverConfigBuilder()
+                .putOptions("o", "bind")
+                .putOptions("device", PATH);
+        return spec;
+    }
+
+    /** Returns a spec with the label that {@code skep stack deploy} adds. */
+    private static ServiceSpec.Builder spec(String name, long replicas, String path) {
+        ServiceSpec.Builder spec = StackCluster.spec(name, replicas, path);
+        spec.getAnnotationsBuilder().putLabels(SkepLabel.BINDS.key(), MountLabels.LOCATE);
+        return spec;
     }
 
     private void runOnB(ServiceSpec.Builder spec, boolean hasFiles) {

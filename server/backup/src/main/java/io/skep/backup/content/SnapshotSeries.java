@@ -55,9 +55,9 @@ public record SnapshotSeries(List<ResticSnapshot> snapshots, String uid, BackupR
         long deployment = snapshot.facts().origin().getDeployment();
         return review.getRejectedList().stream()
                 .filter(rejected -> generation < rejected.getNextGeneration()
-                        && (deployment > 0
-                                ? deployment >= rejected.getDeployment()
-                                : snapshot.time().isAfter(Times.of(rejected.getFrom()))))
+                        && (deployment == 0 || deployment >= rejected.getDeployment())
+                        // The numbers may have restarted with a removal of the stack.
+                        && snapshot.time().isAfter(Times.of(rejected.getFrom())))
                 .findFirst();
     }
 

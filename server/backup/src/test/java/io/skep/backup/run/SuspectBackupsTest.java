@@ -158,6 +158,21 @@ final class SuspectBackupsTest {
     }
 
     @Test
+    void aRollbackRejectsNothingFromBeforeTheNumbersRestarted() throws Exception {
+        write("db", 100 << 10);
+        origin.setDeployment(7);
+        assertThat(backUp("")).isEmpty();
+        volume.getBackupReviewBuilder()
+                .addRejectedBuilder()
+                .setDeployment(2)
+                .setNextGeneration(2)
+                .getFromBuilder()
+                .setSeconds(60);
+
+        assertThat(series().isRejected(repository.getLast())).isFalse();
+    }
+
+    @Test
     @Tag("slow")
     void snapshotsOfAnEarlierReleaseAreMeasuredInTheRepository() throws Exception {
         restic.init();

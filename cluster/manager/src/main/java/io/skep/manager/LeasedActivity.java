@@ -51,15 +51,13 @@ public final class LeasedActivity implements AutoCloseable {
      */
     public static LeasedActivity begin(ClusterAccess cluster, Activity request, String nodeId) {
         String id = register(cluster, request, nodeId);
-        if (id.isEmpty()) {
-            new Activities(cluster.read()).requireNotRefused(request);
-        }
         return renewing(cluster, request.withId(id));
     }
 
     private static String register(ClusterAccess cluster, Activity request, String nodeId) {
         // Only the owner's commands raise the feature level, which rules out a downgrade.
         if (request.automatic() && FeatureLevel.inUse(cluster.localState()) < FeatureLevel.DATA_ACTIVITIES) {
+            new Activities(cluster.read()).requireNotRefused(request);
             return "";
         }
         try {
@@ -71,6 +69,14 @@ public final class LeasedActivity implements AutoCloseable {
             // An operator's run gets no place in the queue; its task registers it.
             if (e.errorCode() == ErrorCode.MANAGER_TOO_OLD
                     || (e.code() == Code.PERMISSION_DENIED && request.kind() == ActivityKind.RUN)) {
+                new Activities(cluster.read()).requireNotRefused(request);
+                return "";
+            }
+            // If the only manager's disk is full, these rescue data and free space, and nothing else can begin.
+            if (e.code() == Code.UNAVAILABLE
+                    && (request.kind() == ActivityKind.EXPORT || request.kind() == ActivityKind.REMOVAL)
+                    && cluster.members().size() == 1) {
+                new Activities(cluster.localState()).require(request);
                 return "";
             }
             throw e;
@@ -96,36 +102,6 @@ public final class LeasedActivity implements AutoCloseable {
             Thread.ofVirtual().name("activity-lease").start(lease::renewUntilFinished);
         }
         return lease;
-    }
-
-    /**
-     * Runs a command, and queues for it if its data is busy.
-     *
-     * @throws CommandException with the error code BUSY after the limit
-     */
-    public static CommandResult executeInTurn(
-            ClusterAccess cluster, Activity request, Command.Builder command, Duration limit, Consumer<Activity> onWait)
-            throws InterruptedException {
-        long startNanos = System.nanoTime();
-        for (int attempt = 0; ; attempt++) {
-            try {
-                if (attempt == 0 && !request.automatic()) {
-                    return cluster.execute(identified(command).build());
-                }
-                try (LeasedActivity lease = begin(cluster, request, "")) {
-                    lease.requireTurn(left(limit, startNanos), onWait);
-                    return lease.execute(command);
-                }
-            } catch (CommandException e) {
-                if (e.errorCode() != ErrorCode.BUSY || !left(limit, startNanos).isPositive()) {
-                    throw e;
-                }
-            }
-            if (attempt > 0) {
-                // The leader has found a conflict that the request does not show, so there is no event to wait for.
-                Thread.sleep(CHECK_PERIOD);
-            }
-        }
     }
 
     /** Returns the ID of the lease, or the empty string if none is stored. */
@@ -162,22 +138,6 @@ public final class LeasedActivity implements AutoCloseable {
             state = cluster.awaitLocalState(
                     each -> isRegistered() && !isIn(each, Phase.WAITING),
                     left.compareTo(CHECK_PERIOD) < 0 ? left : CHECK_PERIOD);
-        }
-    }
-
-    /**
-     * Waits until the activity may begin.
-     *
-     * @throws CommandException with the error code BUSY after the limit
-     */
-    public void requireTurn(Duration limit) throws InterruptedException {
-        requireTurn(limit, _ -> {});
-    }
-
-    private void requireTurn(Duration limit, Consumer<Activity> onWait) throws InterruptedException {
-        if (!awaitTurn(limit, onWait)) {
-            new Activities(cluster.localState()).require(activity);
-            throw ActivityLeases.stillWaiting();
         }
     }
 

@@ -42,6 +42,12 @@ public final class Activities {
                         || event.kind() == Kind.STACK_UPDATE;
     }
 
+    /** Returns whether a volume has a record that must stay until an operation has ended. */
+    public static boolean needRecord(ClusterState state, String name) {
+        VolumeRecord volume = state.volumes().get(name);
+        return volume != null && (RecordedActivities.relyOn(volume) || new Activities(state).isBusy(name));
+    }
+
     /** Returns the running and the waiting activities. */
     public List<Activity> all() {
         return all;

@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.Activities;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NodeCapabilities;
@@ -23,7 +24,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +77,8 @@ public final class BackupMountPinner implements Loop {
             }
             binds(before).forEach(bind -> unlistedBinds.add(bind.name()));
             binds(after).forEach(bind -> unlistedBinds.remove(bind.name()));
+        } else if (event.after() instanceof Service created) {
+            binds(created).forEach(bind -> unlistedBinds.remove(bind.name()));
         } else if (event.after() instanceof Task task) {
             check(task);
         } else if (event.before() instanceof VolumeRecord before && event.after() instanceof VolumeRecord after) {
@@ -99,21 +101,17 @@ public final class BackupMountPinner implements Loop {
 
     @Override
     public void act(Transaction transaction, Instant now) {
-        for (String name : unlistedBinds) {
-            VolumeRecord volume = transaction.state().volumes().get(name);
-            // A restore must not be cut off, so its record stays until "skep volume rm".
-            if (volume != null
-                    && !volume.getHostPath().isEmpty()
-                    && !volume.hasHold()
-                    && !VolumeRecords.isReserved(volume)) {
-                transaction.remove(Kind.VOLUME, name);
-            }
-        }
-        // A safe update may yet be undone, and needs its records until then.
-        unlistedBinds.removeIf(name ->
-                Stream.ofNullable(transaction.state().volumes().get(name)).noneMatch(VolumeRecords::isReserved));
         relocated.forEach(before -> HostPathMoves.follow(transaction, now, before));
         relocated.clear();
+        for (String name : List.copyOf(unlistedBinds)) {
+            if (!Activities.needRecord(transaction.state(), name)) {
+                unlistedBinds.remove(name);
+                VolumeRecord volume = transaction.state().volumes().get(name);
+                if (volume != null && !volume.getHostPath().isEmpty()) {
+                    transaction.remove(Kind.VOLUME, name);
+                }
+            }
+        }
         for (String id : servicesToCheck) {
             Service service = transaction.state().services().get(id);
             if (service != null) {

@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.activity.Activities;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.TaskStates;
@@ -25,14 +26,16 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the records of the volumes that the policy or a label pins, before their tasks are scheduled.
  *
  * <p>A record outlives its services and a change of the policy. This loop removes one only when every service that
- * mounts the volume labels it ephemeral.
+ * mounts the volume labels it ephemeral, and no operation needs it.
  *
  * <p>It ignores the transaction's budget, because the scheduler must not get ahead of it. It writes one record per
  * volume, and one claim per running task of that volume.
@@ -44,6 +47,9 @@ public final class VolumePinner implements Loop {
     private final IdSource ids;
     private final MountIndex index = new MountIndex();
     private Turn turn = new Turn(index);
+
+    /** The ID of the service to check again when a volume's operations have ended, by volume name. */
+    private final Map<String, String> deferred = new TreeMap<>();
 
     /** The work and the caches of one turn. Events and surveys fill it, and it is discarded when the turn is over. */
     private static final class Turn {
@@ -140,6 +146,11 @@ public final class VolumePinner implements Loop {
 
     @Override
     public void act(Transaction transaction, Instant now) {
+        for (String name : List.copyOf(deferred.keySet())) {
+            if (!Activities.needRecord(transaction.state(), name)) {
+                turn.serviceChanged(Objects.requireNonNull(deferred.remove(name)));
+            }
+        }
         if (turn.checkAll) {
             transaction.state().services().values().forEach(service -> turn.servicesToCheck.add(service.getId()));
         }
@@ -199,8 +210,9 @@ public final class VolumePinner implements Loop {
     private void update(Transaction transaction, Service service, NamedMount mount, VolumeRecord volume) {
         ClusterState state = transaction.state();
         if (mount.isEphemeral()) {
-            if (!volume.hasHold()
-                    && !Replicas.hasReplicas(volume)
+            if (Activities.needRecord(state, volume.getName())) {
+                deferred.put(volume.getName(), service.getId());
+            } else if (!Replicas.hasReplicas(volume)
                     && !SharedVolumeRules.isShared(volume)
                     && !turn.uses.anyUser(
                             state, service, mount, use -> !use.mount().isEphemeral())) {

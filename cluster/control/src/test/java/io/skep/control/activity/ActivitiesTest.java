@@ -13,6 +13,7 @@ import static io.skep.control.activity.ActivityKind.RUN;
 import static io.skep.control.activity.ActivityKind.SAFE_UPDATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
@@ -59,6 +60,29 @@ final class ActivitiesTest {
     private void assertRunsOn(String nodeId) {
         stack.pass(Duration.ofSeconds(20));
         assertThat(stack.nodes.nodesOf("db")).containsExactly(nodeId);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BACKUP", "EXPORT", "FILE_RESTORE"})
+    void aVolumeThatBecomesEphemeralKeepsItsRecordUntilTheOperationEnds(ActivityKind kind) {
+        String id = stack.start(kind);
+        cluster.update(
+                stack.nodes.service("db").getId(),
+                spec -> spec.getTaskBuilder()
+                        .getContainerBuilder()
+                        .getMountsBuilder(0)
+                        .getVolumeOptionsBuilder()
+                        .putLabels(SkepLabel.VOLUME.key(), "ephemeral"));
+        stack.pass(Duration.ofSeconds(2));
+        assertThat(stack.state().volumes().get("data")).isNotNull();
+
+        if (kind == BACKUP) {
+            stack.operations().forEach(stack::follow);
+        } else {
+            stack.finish(kind, id);
+        }
+        stack.pass(Duration.ofSeconds(2));
+        assertThat(stack.state().volumes().get("data")).isNull();
     }
 
     @ParameterizedTest

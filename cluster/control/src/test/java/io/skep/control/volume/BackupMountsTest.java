@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.activity.Activity;
+import io.skep.control.activity.ActivityKind;
+import io.skep.control.activity.ActivityLeases;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
@@ -102,6 +105,23 @@ final class BackupMountsTest {
         list("");
         assertThat(cluster.state().volumes().values()).isEmpty();
         assertThat(cluster.running(APP)).anyMatch(task -> !task.getNodeId().equals(first.getNodeId()));
+    }
+
+    @Test
+    void anUnlistedBindKeepsItsRecordUntilItsOperationEnds() {
+        deploy(1, SOURCE);
+        list("/data");
+        cluster.change(transaction -> transaction.put(
+                Kind.ACTIVITY_LEASE,
+                ActivityLeases.request(Activity.of(ActivityKind.EXPORT, BIND))
+                        .setId("export")
+                        .build()));
+        cluster.update(APP, spec -> spec.getAnnotationsBuilder().removeLabels(SkepLabel.BACKUP_MOUNTS.key()));
+        cluster.advance(Duration.ofSeconds(1));
+        assertThat(cluster.state().volumes().get(BIND)).isNotNull();
+
+        cluster.advance(ActivityLeases.TERM);
+        assertThat(cluster.state().volumes().get(BIND)).isNull();
     }
 
     @Test

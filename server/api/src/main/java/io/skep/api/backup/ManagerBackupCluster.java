@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Gives backups access to this node's manager and to its copies of the cluster registry and the file trees. */
@@ -60,8 +61,9 @@ public final class ManagerBackupCluster implements BackupCluster {
     }
 
     @Override
-    public String executeInTurn(Activity request, UpdateBackups.Builder change) throws InterruptedException {
-        return ActivityTurns.execute(cluster, request, Command.newBuilder().setUpdateBackups(change))
+    public String executeInTurn(Activity request, Supplier<UpdateBackups.Builder> change) throws InterruptedException {
+        return ActivityTurns.execute(
+                        cluster, request, () -> Command.newBuilder().setUpdateBackups(change.get()))
                 .getId();
     }
 

@@ -326,12 +326,17 @@ public final class RepositoryEndpoints {
             throws IOException, InterruptedException {
         Instant at = at(in.at());
         BackupCluster cluster = cluster();
-        ClusterState state = cluster.read();
         BackupRunner runner = new BackupRunner(cluster, directories);
-        Node chosen = in.node().isEmpty() ? null : ObjectLookup.findReadyNode(state, in.node());
+        String chosen = in.node().isEmpty()
+                ? ""
+                : ObjectLookup.findReadyNode(cluster.read(), in.node()).getId();
+        // Chosen before the wait, because a backup that ends meanwhile may have the damage that is to be repaired.
         ResticSnapshot snapshot = runner.find(ResticSnapshot.volumeTag(name), in.cluster(), at);
-        Node target = chosen != null ? chosen : defaultTarget(state, name);
-        VolumeJob job = runner.restoreVolume(name, target.getId(), snapshot);
+        BackupRunner.Restored restored = runner.restoreVolume(
+                name, current -> target(current, name, chosen).getId(), snapshot);
+        ClusterState state = restored.before();
+        Node target = target(state, name, chosen);
+        VolumeJob job = restored.job();
         if (job.getPhase() != VolumeJob.Phase.SUCCEEDED) {
             throw new ApiException(500, "failed to restore volume " + name + ": " + job.getError());
         }
@@ -351,8 +356,7 @@ public final class RepositoryEndpoints {
     private VolumeRestorePreview previewRestore(String name, VolumeRestorePreview.Query query)
             throws IOException, InterruptedException {
         ClusterState state = cluster().read();
-        Node target =
-                query.node().isEmpty() ? defaultTarget(state, name) : ObjectLookup.findReadyNode(state, query.node());
+        Node target = target(state, name, query.node());
         VolumeRecord volume = state.volumes().get(name);
         boolean hasCopy = volume != null && new VolumeSurveyor(provider).hasCopy(target, volume);
         List<String> warnings = new ArrayList<>(RestoreTarget.warnings(state, name, target));
@@ -371,7 +375,10 @@ public final class RepositoryEndpoints {
         return new VolumeRestorePreview(hasCopy, warnings);
     }
 
-    private static Node defaultTarget(ClusterState state, String name) {
+    private static Node target(ClusterState state, String name, String chosen) {
+        if (!chosen.isEmpty()) {
+            return ObjectLookup.findReadyNode(state, chosen);
+        }
         VolumeRecord volume = state.volumes().get(name);
         Node owner = volume == null ? null : state.nodes().get(volume.getNodeId());
         if (owner == null || owner.getStatus().getState() != NodeStatus.State.READY) {

@@ -172,6 +172,12 @@ public final class ClusterVolumeEndpoints {
         if (volume == null && state.dataRecords().get(name) != null) {
             return DataEndpoints.release(clusterProvider, name);
         }
+        return change(name, ActivityKind.REMOVAL, () -> releaseCommand(name));
+    }
+
+    private Command.Builder releaseCommand(String name) throws InterruptedException {
+        ClusterState state = clusterProvider.cluster().localState();
+        VolumeRecord volume = state.volumes().get(name);
         Node owner = volume == null ? null : state.nodes().get(volume.getNodeId());
         String missingOn = volume != null
                         && volume.getHostPath().isEmpty()
@@ -179,7 +185,7 @@ public final class ClusterVolumeEndpoints {
                         && inventory(owner, name).lacks(name)
                 ? owner.getId()
                 : "";
-        return change(
+        return command(
                 name,
                 UpdateVolume.newBuilder()
                         .setRelease(UpdateVolume.Release.newBuilder().setMissingOn(missingOn)));
@@ -189,9 +195,26 @@ public final class ClusterVolumeEndpoints {
         if (reference.isEmpty()) {
             throw new ApiException(400, "Node is required: the node whose copy becomes the current one");
         }
-        Node node = ObjectLookup.findReadyNode(clusterProvider.cluster().read(), reference);
+        VolumeRecord before = clusterProvider.cluster().read().volumes().get(name);
+        return change(
+                name,
+                ActivityKind.IMPORT,
+                () -> adoptCommand(name, reference, before == null ? "" : before.getNodeId()));
+    }
+
+    /** @param ownerId the volume's owner when the request arrived */
+    private Command.Builder adoptCommand(String name, String reference, String ownerId) throws InterruptedException {
+        Node node = ObjectLookup.findReadyNode(clusterProvider.cluster().localState(), reference);
         Inventory inventory = inventory(node, name);
-        VolumeRecord volume = clusterProvider.cluster().localState().volumes().get(name);
+        ClusterState state = clusterProvider.cluster().localState();
+        VolumeRecord volume = state.volumes().get(name);
+        if (volume != null && !List.of("", ownerId, node.getId()).contains(volume.getNodeId())) {
+            throw new ApiException(
+                    409,
+                    "node " + VolumeRecords.ownerName(state, volume) + " became the owner of volume " + name
+                            + " while this request waited; to use the copy on node " + DisplayFormat.name(node)
+                            + " instead, repeat the command");
+        }
         if (volume != null && !volume.getHostPath().isEmpty()) {
             if (!surveyor.hasCopy(node, volume)) {
                 throw new ApiException(
@@ -206,7 +229,7 @@ public final class ClusterVolumeEndpoints {
         if (local != null && local.getExternal()) {
             throw new ApiException(400, "volume " + name + " cannot be pinned: it has a driver or a device");
         }
-        return change(
+        return command(
                 name,
                 UpdateVolume.newBuilder()
                         .setAdopt(UpdateVolume.Adopt.newBuilder().setNodeId(node.getId())));
@@ -218,12 +241,14 @@ public final class ClusterVolumeEndpoints {
                 .get(node.getId()));
     }
 
+    private static Command.Builder command(String name, UpdateVolume.Builder change) {
+        return Command.newBuilder().setUpdateVolume(change.setName(name));
+    }
+
     /** Responds with the changed record and the nodes that now have a stale copy. */
-    private VolumeOwnership change(String name, UpdateVolume.Builder change) throws InterruptedException {
-        var _ = ActivityTurns.execute(
-                clusterProvider.cluster(),
-                Activity.of(change.hasAdopt() ? ActivityKind.IMPORT : ActivityKind.REMOVAL, name),
-                Command.newBuilder().setUpdateVolume(change.setName(name)));
+    private VolumeOwnership change(String name, ActivityKind kind, ActivityTurns.CommandFactory command)
+            throws InterruptedException {
+        var _ = ActivityTurns.execute(clusterProvider.cluster(), Activity.of(kind, name), command);
         ClusterState state = clusterProvider.cluster().localState();
         VolumeRecord volume = Objects.requireNonNullElse(state.volumes().get(name), VolumeRecord.getDefaultInstance());
         return new VolumeOwnership(

@@ -6,11 +6,8 @@ import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.volume.RemovedData;
-import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
-import io.skep.control.model.CommandException;
-import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
@@ -72,9 +69,9 @@ final class VolumeRemoval {
         if (query.node().isEmpty()) {
             VolumeRecords.requireUnused(state, name);
         }
-        try (LeasedActivity lease = takeTurn(cluster, Activity.of(ActivityKind.REMOVAL, name))) {
-            VolumeRemoval removal = new VolumeRemoval(
-                    clusterProvider, cluster.localState(), name, query.force(), lease == null ? "" : lease.id());
+        try (LeasedActivity lease = ActivityTurns.take(cluster, Activity.of(ActivityKind.REMOVAL, name), "")) {
+            VolumeRemoval removal =
+                    new VolumeRemoval(clusterProvider, cluster.localState(), name, query.force(), lease.id());
             if (query.node().isEmpty()) {
                 removal.removeAll();
             } else {
@@ -82,22 +79,6 @@ final class VolumeRemoval {
             }
             return List.copyOf(removal.warnings);
         }
-    }
-
-    /** Returns null if the only manager cannot write. A removal may free its full disk, and nothing else can begin. */
-    private static @Nullable LeasedActivity takeTurn(ClusterAccess cluster, Activity request)
-            throws InterruptedException {
-        LeasedActivity lease;
-        try {
-            lease = LeasedActivity.begin(cluster, request, "");
-        } catch (CommandException e) {
-            if (e.code() != Code.UNAVAILABLE || cluster.members().size() != 1) {
-                throw e;
-            }
-            new Activities(cluster.localState()).require(request);
-            return null;
-        }
-        return ActivityTurns.await(cluster, lease);
     }
 
     /** Deletes all copies of a pinned volume, the only copy of another, or the copy of a safe update. */

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** What backups need from the manager on which they run. Methods throw {@code CommandException} without a quorum. */
 public interface BackupCluster {
@@ -25,8 +26,8 @@ public interface BackupCluster {
     /** Runs a command, and returns the ID in its result. */
     String execute(UpdateBackups.Builder change);
 
-    /** The same for a request of the owner, which queues while the data is busy. */
-    String executeInTurn(Activity request, UpdateBackups.Builder change) throws InterruptedException;
+    /** The same for a request of the owner, which queues while the data is busy, and is built again after a wait. */
+    String executeInTurn(Activity request, Supplier<UpdateBackups.Builder> change) throws InterruptedException;
 
     /** Returns a backup of a state that was read from this manager. */
     StateBackup backUp(ClusterState state);

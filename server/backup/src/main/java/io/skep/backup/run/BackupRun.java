@@ -236,7 +236,7 @@ public final class BackupRun {
         try {
             UpdateBackups.Builder command = UpdateBackups.newBuilder().setBackUpVolume(name);
             id = queue
-                    ? cluster.executeInTurn(VolumeJobs.backupRequest(cluster.localState(), name), command)
+                    ? cluster.executeInTurn(VolumeJobs.backupRequest(cluster.localState(), name), () -> command)
                     : cluster.execute(command);
         } catch (CommandException e) {
             if (e.code() == Code.UNAVAILABLE) {

@@ -38,8 +38,11 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -90,13 +93,34 @@ public final class BackupRunner {
         return Lookups.requireCluster(state).getBackups().getSettings();
     }
 
-    /** Restores a volume on a node, and returns the finished job. */
-    public VolumeJob restoreVolume(String name, String nodeId, ResticSnapshot snapshot) throws InterruptedException {
-        VolumeRecord before = cluster.localState().volumes().get(name);
-        long generation = before == null ? 0 : before.getGeneration();
-        UpdateBackups.Builder command = UpdateBackups.newBuilder();
-        command.getRestoreVolumeBuilder().setVolume(name).setNodeId(nodeId).setSnapshot(snapshot.id());
-        String id = cluster.executeInTurn(Activity.of(ActivityKind.RESTORE, name), command);
+    /** A finished restore, with the state in which it began. */
+    public record Restored(ClusterState before, VolumeJob job) {}
+
+    /**
+     * Restores a volume when the other operations on it have ended.
+     *
+     * @param nodeId chooses the node after that wait, during which the volume may move
+     */
+    public Restored restoreVolume(String name, Function<ClusterState, String> nodeId, ResticSnapshot snapshot)
+            throws InterruptedException {
+        AtomicReference<ClusterState> read = new AtomicReference<>();
+        String id = cluster.executeInTurn(Activity.of(ActivityKind.RESTORE, name), () -> {
+            ClusterState state = cluster.read();
+            read.set(state);
+            UpdateBackups.Builder command = UpdateBackups.newBuilder();
+            command.getRestoreVolumeBuilder()
+                    .setVolume(name)
+                    .setNodeId(nodeId.apply(state))
+                    .setSnapshot(snapshot.id());
+            return command;
+        });
+        ClusterState before = Objects.requireNonNull(read.get());
+        VolumeRecord volume = before.volumes().get(name);
+        return new Restored(before, awaitRestore(name, id, volume == null ? 0 : volume.getGeneration(), snapshot));
+    }
+
+    private VolumeJob awaitRestore(String name, String id, long generation, ResticSnapshot snapshot)
+            throws InterruptedException {
         ClusterState state = await(each -> hasEnded(each, name, id), Duration.ofNanos(Long.MAX_VALUE));
         VolumeRecord volume = state.volumes().get(name);
         // A backup that was waiting may have replaced the job already.

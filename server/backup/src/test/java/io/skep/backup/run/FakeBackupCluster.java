@@ -23,6 +23,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** A manager whose volume jobs run until the test ends them. A volume named SERVICE-X has that service's dump. */
 final class FakeBackupCluster implements BackupCluster {
@@ -30,6 +31,8 @@ final class FakeBackupCluster implements BackupCluster {
     final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
     private ClusterState state;
+
+    volatile Runnable onQueued = () -> {};
 
     FakeBackupCluster(ClusterState state) {
         this.state = state;
@@ -88,6 +91,16 @@ final class FakeBackupCluster implements BackupCluster {
                             Instant.EPOCH)));
             return "";
         }
+        if (change.hasRestoreVolume()) {
+            UpdateBackups.Restore restore = change.getRestoreVolume();
+            changeJob(
+                    restore.getVolume(),
+                    job -> job.setId("restore")
+                            .setRestore(true)
+                            .setNodeId(restore.getNodeId())
+                            .setPhase(VolumeJob.Phase.SUCCEEDED));
+            return "restore";
+        }
         String name = change.getBackUpVolume();
         if (change.hasBackUpVolume()) {
             changeJob(name, job -> job.clear().setId(name).addDumpsBuilder().setServiceId(name.split("-", 2)[0]));
@@ -97,9 +110,12 @@ final class FakeBackupCluster implements BackupCluster {
     }
 
     @Override
-    public String executeInTurn(Activity request, UpdateBackups.Builder change) throws InterruptedException {
+    public String executeInTurn(Activity request, Supplier<UpdateBackups.Builder> change) throws InterruptedException {
+        if (new Activities(localState()).conflict(request) != null) {
+            onQueued.run();
+        }
         var _ = awaitLocalState(current -> new Activities(current).conflict(request) == null, Duration.ofMinutes(5));
-        return execute(change);
+        return execute(change.get());
     }
 
     @Override

@@ -58,7 +58,7 @@ public final class IdleUsers {
         return List.copyOf(all);
     }
 
-    List<Task> tasksOf(VolumeGroup group) {
+    public List<Task> tasksOf(VolumeGroup group) {
         return group.volumes().stream()
                 .flatMap(volume -> byVolume.getOrDefault(volume.getName(), List.of()).stream())
                 .distinct()
@@ -69,14 +69,14 @@ public final class IdleUsers {
      * Returns the volumes that move with one, so that no idle service finds its volumes on two nodes. Running tasks do
      * not stay for an idle service whose other data cannot move.
      */
-    VolumeGroup group(VolumeGroup.Finder finder, VolumeRecord volume) {
+    public VolumeGroup group(VolumeGroup.Finder finder, VolumeRecord volume) {
         VolumeGroup needed = finder.of(List.of(volume));
         VolumeGroup whole = extend(finder, needed);
         return needed.tasks().isEmpty() || whole.drainObstacle(state) == null ? whole : needed;
     }
 
     /** Returns the volumes that share a standby and fail over with one. All of them give the same answer. */
-    VolumeGroup failoverGroup(VolumeGroup.Finder finder, VolumeRecord volume) {
+    public VolumeGroup failoverGroup(VolumeGroup.Finder finder, VolumeRecord volume) {
         VolumeGroup needed = finder.of(List.of(volume));
         VolumeGroup whole = extend(finder, needed);
         return whole.tasks().isEmpty() || whole.volumes().stream().allMatch(Replicas::isReplicated) ? whole : needed;

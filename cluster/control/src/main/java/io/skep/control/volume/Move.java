@@ -29,30 +29,30 @@ import org.jspecify.annotations.Nullable;
  * <p>The source owns the volumes until {@link #complete}, and its data is only read. Any other outcome of an attempt
  * releases the hold, so the tasks start on the source again.
  */
-final class Move {
-    static final int ATTEMPTS_MAX = 10;
+public final class Move {
+    public static final int ATTEMPTS_MAX = 10;
 
     private final Transaction transaction;
     private final Instant now;
     private final VolumeMove move;
 
-    Move(Transaction transaction, Instant now, VolumeMove move) {
+    public Move(Transaction transaction, Instant now, VolumeMove move) {
         this.transaction = transaction;
         this.now = now;
         this.move = move;
     }
 
     /** Returns whether a record is the first volume of its move, which represents the whole move. */
-    static boolean isFirst(VolumeRecord volume) {
+    public static boolean isFirst(VolumeRecord volume) {
         return volume.getMove().getVolumes(0).getName().equals(volume.getName());
     }
 
-    static List<String> names(VolumeMove move) {
+    public static List<String> names(VolumeMove move) {
         return move.getVolumesList().stream().map(VolumeMove.Volume::getName).toList();
     }
 
     /** Returns the records that still belong to a move. */
-    static List<VolumeRecord> records(ClusterState state, VolumeMove move) {
+    public static List<VolumeRecord> records(ClusterState state, VolumeMove move) {
         return names(move).stream()
                 .map(name -> state.volumes().get(name))
                 .filter(Objects::nonNull)
@@ -61,14 +61,14 @@ final class Move {
     }
 
     /** Returns the activity that keeps a move from beginning an attempt or stopping its tasks, or null. */
-    static @Nullable Activity blocker(ClusterState state, VolumeMove move) {
+    public static @Nullable Activity blocker(ClusterState state, VolumeMove move) {
         List<VolumeRecord> volumes = records(state, move);
         ActivityConflict conflict =
                 volumes.isEmpty() ? null : new Activities(state).conflict(RecordedActivities.move(volumes.getFirst()));
         return conflict == null ? null : conflict.blocker();
     }
 
-    static boolean mayHold(ClusterState state, VolumeMove move) {
+    public static boolean mayHold(ClusterState state, VolumeMove move) {
         return records(state, move).stream().noneMatch(VolumeRecord::hasHold) && blocker(state, move) == null;
     }
 
@@ -76,7 +76,7 @@ final class Move {
      * Returns the move as it applies to the volumes now. While it waits, they may be restored, imported or converted on
      * its source.
      */
-    VolumeMove refreshed() {
+    public VolumeMove refreshed() {
         List<VolumeRecord> volumes = records(transaction.state(), move);
         if (move.getPhase() != Phase.WAITING
                 || volumes.size() != move.getVolumesCount()
@@ -95,7 +95,7 @@ final class Move {
     }
 
     /** Returns whether all volumes are still the generations that the move copies. */
-    boolean isIntact() {
+    public boolean isIntact() {
         List<VolumeRecord> volumes = records(transaction.state(), move);
         return volumes.stream().allMatch(volume -> volume.getNodeId().equals(move.getSourceId()))
                 && volumes.stream()
@@ -106,7 +106,7 @@ final class Move {
                                 .toList());
     }
 
-    void report(VolumeReport report) {
+    public void report(VolumeReport report) {
         boolean fromSource = report.getNodeId().equals(move.getSourceId());
         switch (report.getState()) {
             case RUNNING, READY -> {
@@ -134,21 +134,21 @@ final class Move {
         }
     }
 
-    void update(VolumeMove.Builder next) {
+    public void update(VolumeMove.Builder next) {
         write(next, UnaryOperator.identity());
     }
 
-    void startAttempt(String relayId) {
+    public void startAttempt(String relayId) {
         update(enter(Phase.COPYING).setAttempt(move.getAttempt() + 1).setRelayId(relayId));
     }
 
-    void hold() {
+    public void hold() {
         String reason = "it is being moved to " + VolumeRecords.nodeName(transaction.state(), move.getTargetId());
         write(enter(Phase.STOPPING), volume -> Holds.place(volume, move.getId(), reason, now));
     }
 
     /** Records the target's copy before the target can create it, so that it is deleted if the move fails. */
-    void startFinalCopy() {
+    public void startFinalCopy() {
         write(
                 enter(Phase.FINAL_COPY),
                 volume -> VolumeRecords.hasStaleCopy(volume, move.getTargetId())
@@ -162,11 +162,11 @@ final class Move {
     }
 
     /** The new epoch voids an earlier attempt's report that the primary has stepped down. */
-    void startDemotion() {
+    public void startDemotion() {
         write(enter(Phase.FINAL_COPY), volume -> Replicas.enter(volume, ReplicaPair.State.IN_SYNC, now));
     }
 
-    void completeSwitchover() {
+    public void completeSwitchover() {
         ClusterState state = transaction.state();
         write(completed(), volume -> Replicas.swapped(state, released(volume), ReplicaPair.State.IN_SYNC, now));
         for (VolumeRecord after : records(transaction.state(), move)) {
@@ -199,7 +199,7 @@ final class Move {
     }
 
     /** Ends the current attempt. The next one continues with what the target has received. */
-    void retry(String error) {
+    public void retry(String error) {
         if (move.getAttempt() >= ATTEMPTS_MAX) {
             end(Phase.FAILED, "gave up after " + ATTEMPTS_MAX + " attempts: " + error);
         } else {
@@ -207,7 +207,7 @@ final class Move {
         }
     }
 
-    void end(Phase outcome, String error) {
+    public void end(Phase outcome, String error) {
         VolumeMove.Builder ended =
                 enter(outcome).setError(error).setTasksStay(move.getTasksStay() && move.getDraining());
         if (outcome == Phase.FAILED) {

@@ -46,7 +46,7 @@ public final class Replicas {
     private static final long SIZE_DEFAULT_BYTES = 2L << 30;
 
     /** What has been reported about the primary. It is WORKING again once it is in sync, or is replaced. */
-    enum Primary {
+    public enum Primary {
         WORKING,
         /** It shuts down or cannot use its replica. Its next request to write alone ends that too. */
         UNAVAILABLE,
@@ -56,7 +56,7 @@ public final class Replicas {
 
     private Replicas() {}
 
-    static Primary primary(ReplicaPair pair) {
+    public static Primary primary(ReplicaPair pair) {
         return pair.getPrimaryOutdated()
                 ? Primary.OUTDATED
                 : pair.getPrimaryUnavailable() ? Primary.UNAVAILABLE : Primary.WORKING;
@@ -91,13 +91,13 @@ public final class Replicas {
         return isReplicated(volume) || pair(volume).getFresh() ? pair(volume).getId() : "";
     }
 
-    static long minimumBytes(VolumeRecord volume) {
+    public static long minimumBytes(VolumeRecord volume) {
         long labelled = VolumeLabels.sizeBytes(volume.getLabelsOrDefault(SkepLabel.VOLUME_SIZE.key(), ""));
         return labelled > 0 ? labelled : SIZE_DEFAULT_BYTES;
     }
 
     /** Returns why a node can have no replica, completing its name, or null. */
-    static @Nullable String unsupported(Node node) {
+    public static @Nullable String unsupported(Node node) {
         if (!NodeCapabilities.isSkep(node)) {
             return "runs Docker Engine";
         } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS) {
@@ -106,24 +106,24 @@ public final class Replicas {
         return Nodes.withoutExecutor(node).isEmpty() ? null : "has no container engine";
     }
 
-    static boolean isReady(ClusterState state, String nodeId) {
+    public static boolean isReady(ClusterState state, String nodeId) {
         Node node = state.nodes().get(nodeId);
         return node != null && node.getStatus().getState() == NodeStatus.State.READY;
     }
 
-    static boolean isLost(ClusterState state, String nodeId) {
+    public static boolean isLost(ClusterState state, String nodeId) {
         Node node = state.nodes().get(nodeId);
         return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
     }
 
-    static VolumeRecord with(VolumeRecord volume, Consumer<ReplicaPair.Builder> change) {
+    public static VolumeRecord with(VolumeRecord volume, Consumer<ReplicaPair.Builder> change) {
         VolumeRecord.Builder next = volume.toBuilder();
         change.accept(next.getReplicationBuilder().getPairBuilder());
         return next.build();
     }
 
     /** Begins a new epoch, which voids all reports that are under way. */
-    static VolumeRecord enter(VolumeRecord volume, State state, Instant now) {
+    public static VolumeRecord enter(VolumeRecord volume, State state, Instant now) {
         return with(volume, pair -> {
             if (state != State.ALONE) {
                 pair.clearInSyncUntil();
@@ -135,13 +135,13 @@ public final class Replicas {
     }
 
     /** Stores a change, and lets the copies of safe updates, which are part of the data, follow it. */
-    static void putMoved(Transaction transaction, VolumeRecord before, VolumeRecord after) {
+    public static void putMoved(Transaction transaction, VolumeRecord before, VolumeRecord after) {
         transaction.put(Kind.VOLUME, after);
         UpdateOperations.follow(transaction, before, after);
     }
 
     /** Returns the next generation of a volume, in which the nodes have exchanged their roles. */
-    static VolumeRecord swapped(ClusterState state, VolumeRecord volume, State next, Instant now) {
+    public static VolumeRecord swapped(ClusterState state, VolumeRecord volume, State next, Instant now) {
         ReplicaPair before = pair(volume);
         return with(
                 enter(nextGeneration(state, volume, before.getStandbyId()), next, now),
@@ -159,7 +159,7 @@ public final class Replicas {
     }
 
     /** Unlike {@link VolumeRecords#withOwner}, this keeps the replicas, and leaves no stale copy. */
-    static VolumeRecord nextGeneration(ClusterState state, VolumeRecord volume, String ownerId) {
+    public static VolumeRecord nextGeneration(ClusterState state, VolumeRecord volume, String ownerId) {
         return VolumeRecords.withoutCopy(volume, ownerId).toBuilder()
                 .setNodeId(ownerId)
                 .setNodeName(VolumeRecords.nodeName(state, ownerId))
@@ -169,7 +169,7 @@ public final class Replicas {
     }
 
     /** Returns a volume without its standby. */
-    static VolumeRecord withoutStandby(VolumeRecord volume, Action action, Instant now) {
+    public static VolumeRecord withoutStandby(VolumeRecord volume, Action action, Instant now) {
         return with(
                 enter(retired(volume, pair(volume).getStandbyId(), action), State.ALONE, now),
                 pair -> pair.clearStandbyId()
@@ -182,7 +182,7 @@ public final class Replicas {
     }
 
     /** Returns a volume whose data is in no replica any longer. */
-    static VolumeRecord withoutPair(VolumeRecord volume, Action primary, Action standby) {
+    public static VolumeRecord withoutPair(VolumeRecord volume, Action primary, Action standby) {
         if (!volume.getReplication().hasPair()) {
             return volume;
         }
@@ -229,7 +229,7 @@ public final class Replicas {
     }
 
     /** Decides about the standbys that were replaced. */
-    static VolumeRecord replaced(VolumeRecord volume, Action action) {
+    public static VolumeRecord replaced(VolumeRecord volume, Action action) {
         VolumeRecord.Builder next = volume.toBuilder();
         next.getReplicationBuilder().getRetiredBuilderList().stream()
                 .filter(replica -> replica.getAction() == Action.REPLACED)
@@ -237,7 +237,7 @@ public final class Replicas {
         return next.build();
     }
 
-    static VolumeRecord withoutRetired(VolumeRecord volume, Predicate<RetiredReplica> gone) {
+    public static VolumeRecord withoutRetired(VolumeRecord volume, Predicate<RetiredReplica> gone) {
         VolumeRecord.Builder next = volume.toBuilder();
         next.getReplicationBuilder()
                 .clearRetired()

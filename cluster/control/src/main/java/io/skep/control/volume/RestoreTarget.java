@@ -23,7 +23,7 @@ public final class RestoreTarget {
                         + "; change the node or the service, or choose another node");
     }
 
-    static @Nullable String exclusion(ClusterState state, String name, Node node) {
+    public static @Nullable String exclusion(ClusterState state, String name, Node node) {
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null
                 || SharedVolumeRules.isShared(volume)

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rules for a pinned volume whose record comes from a backup of the cluster state, and so may name an owner whose
  * copy has become stale since. No task starts until the surviving nodes have reported their copies to
- * {@link NewerCopies}.
+ * {@code NewerCopies}.
  */
 public final class RestoredVolumes {
 
@@ -50,12 +50,12 @@ public final class RestoredVolumes {
                 : idle.build();
     }
 
-    static long nextGeneration(VolumeRecord volume) {
+    public static long nextGeneration(VolumeRecord volume) {
         return Math.max(volume.getGeneration() + 1, volume.getRestored().getNext());
     }
 
     /** Returns whether the record is restored, and neither a task nor an administrator has relied on it since. */
-    static boolean isUnused(VolumeRecord volume) {
+    public static boolean isUnused(VolumeRecord volume) {
         RestoredGenerations restored = volume.getRestored();
         return volume.getGeneration() < restored.getNext() && !restored.getUsed();
     }

@@ -106,7 +106,7 @@ public final class StaleCopyReaper implements Loop {
     }
 
     /** Applies a node's report on the deletion of its copy. */
-    static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
+    public static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
         if (report.getState() == VolumeReport.State.SUCCEEDED) {
             transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, report.getNodeId()));
         } else if (report.getState() == VolumeReport.State.FAILED) {

@@ -28,7 +28,7 @@ public final class UpdateOperations {
     private UpdateOperations() {}
 
     /** Returns the operations that an update calls for, at most one per node. */
-    static List<VolumeOperation> of(ClusterState state, StackUpdate update) {
+    public static List<VolumeOperation> of(ClusterState state, StackUpdate update) {
         return update.getNodesList().stream()
                 .map(work -> of(state, update, work))
                 .filter(Objects::nonNull)
@@ -94,7 +94,7 @@ public final class UpdateOperations {
     }
 
     /** Gives the kept copies of a volume the name, generation and node to which its checkpoints have gone with it. */
-    static void follow(Transaction transaction, VolumeRecord before, VolumeRecord after) {
+    public static void follow(Transaction transaction, VolumeRecord before, VolumeRecord after) {
         for (StackUpdate update : transaction.state().stackUpdates().values()) {
             for (int i = 0; update.hasFinishedAt() && i < update.getNodesCount(); i++) {
                 NodeWork work = update.getNodes(i);
@@ -135,7 +135,7 @@ public final class UpdateOperations {
     }
 
     /** Applies a report, and returns whether its operation was current. */
-    static boolean report(Transaction transaction, Instant now, VolumeReport report) {
+    public static boolean report(Transaction transaction, Instant now, VolumeReport report) {
         ClusterState state = transaction.state();
         StackUpdate update = state.stackUpdates().get(report.getOperationId().split("/", 2)[0]);
         for (int i = 0; update != null && i < update.getNodesCount(); i++) {

@@ -40,7 +40,7 @@ public final class VolumeAdoption {
      *
      * @param tasks the assigned tasks that mount it, including terminated ones
      */
-    VolumeAdoption(String name, List<Task> tasks) {
+    public VolumeAdoption(String name, List<Task> tasks) {
         this.name = name;
         this.tasks = tasks;
     }
@@ -51,7 +51,7 @@ public final class VolumeAdoption {
      * @param surveyed the nodes whose volumes are known
      * @param copies the volumes of this name on those nodes
      */
-    void adopt(
+    public void adopt(
             Transaction transaction,
             Instant now,
             VolumeRecord.Builder volume,
@@ -154,7 +154,7 @@ public final class VolumeAdoption {
     }
 
     /** Returns the assigned tasks that mount a volume, including terminated ones. Reads all tasks. */
-    static List<Task> users(ClusterState state, String name) {
+    public static List<Task> users(ClusterState state, String name) {
         return state.tasks().values().stream()
                 .filter(task -> isAssigned(task)
                         && NamedMount.of(task).stream()

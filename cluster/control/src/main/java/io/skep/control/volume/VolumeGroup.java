@@ -38,19 +38,19 @@ import org.jspecify.annotations.Nullable;
  * @param volumes sorted by name
  * @param tasks the newest desired task of each slot that mounts one of them, with its service's current placement
  */
-record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks) {
+public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks) {
     static final Duration RETENTION_DEFAULT = Duration.ofDays(7);
 
     /** Each record of a move names all its volumes, so the size of a log entry grows with the square of this. */
     private static final int VOLUMES_MAX = 64;
 
     /** Finds the groups in one state. Creating it reads all services. */
-    static final class Finder {
+    public static final class Finder {
         private final ClusterState state;
         private final NetworkGroups networkGroups;
         private final Map<String, List<Task>> tasksByVolume = new HashMap<>();
 
-        Finder(ClusterState state) {
+        public Finder(ClusterState state) {
             this.state = state;
             this.networkGroups = new NetworkGroups(state);
             for (Service service : state.services().values()) {
@@ -86,7 +86,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
         }
 
         /** Returns the smallest group that contains the volumes, which have one owner. */
-        VolumeGroup of(List<VolumeRecord> wanted) {
+        public VolumeGroup of(List<VolumeRecord> wanted) {
             String sourceId = wanted.getFirst().getNodeId();
             Map<String, VolumeRecord> volumes = new TreeMap<>();
             Map<String, Task> tasks = new TreeMap<>();
@@ -110,7 +110,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
     }
 
     /** Returns the same group with its records from a later state. */
-    VolumeGroup in(ClusterState later) {
+    public VolumeGroup in(ClusterState later) {
         return new VolumeGroup(
                 sourceId,
                 volumes.stream()
@@ -125,7 +125,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
 
     /** Returns why the volumes cannot move to any node now, or null. */
     @Nullable
-    String obstacle(ClusterState state) {
+    public String obstacle(ClusterState state) {
         for (VolumeRecord volume : volumes) {
             String name = volume.getName();
             String ofPath = volume.getHostPath().isEmpty() ? null : HostPathMoves.obstacle(state, volume);
@@ -163,7 +163,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
 
     /** Like {@link #obstacle}, for a move that no command has asked for. */
     @Nullable
-    String drainObstacle(ClusterState state) {
+    public String drainObstacle(ClusterState state) {
         return volumes.stream()
                 .filter(volume -> !volume.getHostPath().isEmpty())
                 .flatMap(volume -> Stream.ofNullable(HostPathMoves.drainObstacle(state, volume)))
@@ -177,7 +177,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
 
     /** Returns why a node cannot take the volumes and their tasks, or null. */
     @Nullable
-    String rejection(ClusterState state, Node target, MoveTargetCheck check) {
+    public String rejection(ClusterState state, Node target, MoveTargetCheck check) {
         String unsupported = unsupported(target);
         if (unsupported != null) {
             return "it " + unsupported;
@@ -189,7 +189,7 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
         for (VolumeRecord volume : volumes) {
             if (Replicas.isReplicated(volume)) {
                 String older = Replicas.unsupported(target);
-                String problem = older == null ? StandbyChoice.occupied(volume, target) : "it " + older;
+                String problem = older == null ? ReplicaObstacles.occupied(volume, target) : "it " + older;
                 if (problem != null) {
                     return problem;
                 }
@@ -229,12 +229,12 @@ record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks
                 : null;
     }
 
-    static boolean isDrained(@Nullable Node node) {
+    public static boolean isDrained(@Nullable Node node) {
         return node != null && node.getSpec().getAvailability() == Availability.DRAIN;
     }
 
     /** Writes a new move into the records. */
-    void start(Transaction transaction, Instant now, VolumeMove.Builder move) {
+    public void start(Transaction transaction, Instant now, VolumeMove.Builder move) {
         if (hasHostPath()) {
             // An older leader would let the source's directory expire. obstacle() has checked the managers.
             var _ = NodeCapabilities.useLevel(transaction, FeatureLevel.DATA_ACTIVITIES);

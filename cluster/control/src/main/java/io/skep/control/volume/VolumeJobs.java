@@ -189,7 +189,7 @@ public final class VolumeJobs {
     }
 
     /** Returns what the node of an active job has to do. */
-    static VolumeOperation operation(ClusterState state, VolumeRecord volume) {
+    public static VolumeOperation operation(ClusterState state, VolumeRecord volume) {
         Cluster cluster = Lookups.requireCluster(state);
         BackupSettings settings = cluster.getBackups().getSettings();
         return VolumeOperation.newBuilder()
@@ -226,7 +226,7 @@ public final class VolumeJobs {
     }
 
     /** Applies the report of an active job's node. */
-    static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
+    public static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
         VolumeJob job = volume.getJob();
         switch (report.getState()) {
             case READY -> {
@@ -292,7 +292,7 @@ public final class VolumeJobs {
                 BackupRecords.succeeded(state, next.clearBackupError().build(), report));
     }
 
-    static void fail(Transaction transaction, Instant now, VolumeRecord volume, String error) {
+    public static void fail(Transaction transaction, Instant now, VolumeRecord volume, String error) {
         VolumeRecord.Builder next = ended(volume, Phase.FAILED, now);
         next.getJobBuilder().setError(error);
         if (!volume.getJob().getRestore()) {

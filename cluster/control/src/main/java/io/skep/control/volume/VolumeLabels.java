@@ -60,7 +60,7 @@ public final class VolumeLabels {
     }
 
     /** Returns the value of {@link SkepLabel#VOLUME_SIZE}, or 0 if it is invalid. */
-    static long sizeBytes(String value) {
+    public static long sizeBytes(String value) {
         Matcher size = SIZE.matcher(value.strip().toLowerCase(Locale.ROOT));
         if (!size.matches()) {
             return 0;

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * volume, and one claim per running task of that volume.
  */
 public final class VolumePinner implements Loop {
-    static final String STACK_LABEL = "com.docker.stack.namespace";
+    public static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final int EXEMPT_MAX = 1000;
 
     private final IdSource ids;

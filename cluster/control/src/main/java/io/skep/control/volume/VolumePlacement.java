@@ -149,7 +149,7 @@ public final class VolumePlacement {
                     new Hint("rename it back", "skep volume rename " + volume.getRenamedTo() + " " + name),
                     release(volume));
         }
-        VolumeObstacle replicated = ReplicaStatus.obstacle(state, volume);
+        VolumeObstacle replicated = ReplicaObstacles.obstacle(state, volume);
         if (replicated != null) {
             return replicated;
         }

@@ -14,7 +14,7 @@ import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.Replicas;
-import io.skep.control.volume.ReplicatedCluster;
+import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.Kind;
 import io.skep.wire.BindSource;
 import io.skep.wire.ChangeServiceState;

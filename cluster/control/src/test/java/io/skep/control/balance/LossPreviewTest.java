@@ -1,10 +1,10 @@
 package io.skep.control.balance;
 
-import static io.skep.control.volume.ReplicatedCluster.manager;
-import static io.skep.control.volume.ReplicatedCluster.worker;
+import static io.skep.control.volume.replica.ReplicatedCluster.manager;
+import static io.skep.control.volume.replica.ReplicatedCluster.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.control.volume.ReplicatedCluster;
+import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.Kind;
 import io.skep.wire.Mount;
 import io.skep.wire.NodeSpec.Availability;

@@ -3,7 +3,7 @@ package io.skep.control.oneoff;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.TestCluster;
-import io.skep.control.volume.ReplicatedCluster;
+import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeOneOffTask;

@@ -19,7 +19,7 @@ import io.skep.control.balance.RebalancePlanner;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NamedMount;
-import io.skep.control.volume.VolumeOperations;
+import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;

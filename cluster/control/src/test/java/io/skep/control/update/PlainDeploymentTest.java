@@ -13,7 +13,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.VolumeOperations;
+import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule.Role;

@@ -10,7 +10,7 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.volume.VolumeOperations;
+import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeStackUpdate;

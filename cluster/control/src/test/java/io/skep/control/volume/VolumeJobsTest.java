@@ -9,6 +9,8 @@ import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.DumpFailure;
+import io.skep.control.volume.move.MoveStatus;
+import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;

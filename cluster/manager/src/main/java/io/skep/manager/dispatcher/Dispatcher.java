@@ -7,7 +7,7 @@ import io.skep.control.data.ExpectedPaths;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.IdSource;
 import io.skep.control.volume.UpdateOperations;
-import io.skep.control.volume.VolumeOperations;
+import io.skep.control.volume.node.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;
 import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.store.ClusterState;

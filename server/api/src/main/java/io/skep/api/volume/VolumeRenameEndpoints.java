@@ -12,7 +12,7 @@ import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
-import io.skep.control.volume.VolumeRenames;
+import io.skep.control.volume.rename.VolumeRenames;
 import io.skep.engine.volume.SharedDataSwap;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;

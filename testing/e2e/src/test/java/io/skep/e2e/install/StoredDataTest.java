@@ -173,7 +173,7 @@ class StoredDataTest {
         "format-5, 5, 9",
         "format-6-early, 6, 9",
         "format-6, 6, 11",
-"format-7, 7, 11"
+        "format-7, 7, 11"
     })
     void readsDataOfEveryStoredFormat(String fixture, int format, int containers) throws Exception {
         // The stored data contains this host name prefix and subnet.

@@ -1,10 +1,15 @@
-package io.skep.control.volume;
+package io.skep.control.volume.move;
 
 import io.skep.common.HumanDuration;
 import io.skep.control.activity.Activities;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;

@@ -1,7 +1,9 @@
-package io.skep.control.volume;
+package io.skep.control.volume.rename;
 
 import io.skep.control.model.Loop;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;

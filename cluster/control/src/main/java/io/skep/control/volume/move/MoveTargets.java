@@ -1,5 +1,11 @@
-package io.skep.control.volume;
+package io.skep.control.volume.move;
 
+import io.skep.control.volume.DataArchitecture;
+import io.skep.control.volume.IdleUsers;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -22,7 +28,7 @@ public final class MoveTargets {
     private final MoveTargetCheck check;
     private final Map<String, List<String>> drawbacks = new HashMap<>();
 
-    MoveTargets(ClusterState state, VolumeGroup group, IdleUsers idleUsers, MoveTargetCheck check) {
+    public MoveTargets(ClusterState state, VolumeGroup group, IdleUsers idleUsers, MoveTargetCheck check) {
         this.state = state;
         this.group = group;
         this.idle = idleUsers.tasksOf(group);
@@ -67,12 +73,12 @@ public final class MoveTargets {
     }
 
     /** Orders the nodes with the architecture of the data first. */
-    Comparator<Node> byArchitecture() {
+    public Comparator<Node> byArchitecture() {
         return Comparator.comparing(node -> DataArchitecture.differs(state, group.sourceId(), node.getId()));
     }
 
     /** Orders the nodes first that the placement rules prefer. */
-    Comparator<Node> byDrawbacks() {
+    public Comparator<Node> byDrawbacks() {
         return Comparator.comparingInt(node -> drawbacks(node).size());
     }
 

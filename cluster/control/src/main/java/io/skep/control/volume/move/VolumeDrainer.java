@@ -1,4 +1,4 @@
-package io.skep.control.volume;
+package io.skep.control.volume.move;
 
 import io.skep.common.ShellWords;
 import io.skep.control.activity.Activities;
@@ -11,6 +11,12 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.notification.NotificationOutbox;
+import io.skep.control.volume.DataArchitecture;
+import io.skep.control.volume.IdleUsers;
+import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;

@@ -1,4 +1,4 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
 import io.skep.common.ReplicaPorts;
 import io.skep.control.activity.Activities;
@@ -10,6 +10,9 @@ import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.RestoredVolumes;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

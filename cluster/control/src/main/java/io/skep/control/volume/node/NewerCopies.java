@@ -1,6 +1,12 @@
-package io.skep.control.volume;
+package io.skep.control.volume.node;
 
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.RestoredVolumes;
+import io.skep.control.volume.VolumeJobs;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.rename.VolumeRenames;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

@@ -1,8 +1,9 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
 import io.skep.control.activity.Holds;
 import io.skep.control.activity.SupervisedOperation;
 import io.skep.control.activity.SupervisedStep;
+import io.skep.control.volume.Replicas;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

@@ -1,7 +1,9 @@
-package io.skep.control.volume;
+package io.skep.control.volume.move;
 
 import io.skep.control.activity.SupervisedOperation;
 import io.skep.control.activity.SupervisedStep;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.wire.VolumeMove;

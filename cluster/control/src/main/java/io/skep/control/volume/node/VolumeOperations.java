@@ -1,8 +1,16 @@
-package io.skep.control.volume;
+package io.skep.control.volume.node;
 
 import io.skep.common.ControlCharacters;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.StaleCopyReaper;
+import io.skep.control.volume.UpdateOperations;
+import io.skep.control.volume.VolumeJobs;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.rename.VolumeRenames;
+import io.skep.control.volume.replica.ReplicaOperations;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.wire.CommandResult;

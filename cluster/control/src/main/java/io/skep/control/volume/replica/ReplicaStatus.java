@@ -1,23 +1,17 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
-import io.skep.apitypes.finding.Hint;
-import io.skep.apitypes.finding.WaitingReason;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.ReplicaPorts;
-import io.skep.common.ShellWords;
 import io.skep.control.activity.Activity;
-import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.ReplicaPair;
-import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReplication;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Describes the replication of a volume for owners. */
@@ -94,52 +88,5 @@ public final class ReplicaStatus {
         return pair.getObstacleHash() == pair.getObstacle().hashCode()
                 ? JsonEnums.find(ObstacleCode.class, pair.getObstacleCode())
                 : ObstacleCode.UNKNOWN;
-    }
-
-    /** Returns why no task may start on a replicated volume, or null. */
-    static @Nullable VolumeObstacle obstacle(ClusterState state, VolumeRecord volume) {
-        ReplicaPair pair = Replicas.pair(volume);
-        String subject = "volume " + volume.getName();
-        String owner = VolumeRecords.ownerName(state, volume);
-        if (!Replicas.isReplicated(volume)) {
-            return null;
-        } else if (pair.getState() == State.PROMOTING) {
-            return new VolumeObstacle(
-                    WaitingReason.VOLUME_FAILOVER,
-                    subject + " is failing over to node " + VolumeRecords.nodeName(state, pair.getStandbyId()));
-        } else if (pair.getState() == State.RECOVERING) {
-            return new VolumeObstacle(
-                    WaitingReason.VOLUME_RECOVERY,
-                    "either replica of " + subject + " may be newer than the restored cluster state knows",
-                    new Hint("wait until both nodes have reconnected", ""),
-                    new Hint("choose the replica to use", "skep volume adopt " + volume.getName() + " --node NODE"));
-        } else if (!Replicas.isLost(state, volume.getNodeId()) && !pair.getPrimaryUnavailable()) {
-            return null;
-        }
-        List<Hint> choices = new ArrayList<>(List.of(new Hint("wait for the node", "")));
-        if (ReplicaCommands.isStandbyUsable(volume)) {
-            choices.add(adoptStandby(state, volume));
-        }
-        choices.add(new Hint("restore a backup", "skep volume restore " + volume.getName() + " --to NODE"));
-        String cause = Replicas.isInSync(volume)
-                ? pair.getObstacle()
-                : pair.getStandbyId().isEmpty() ? "it has no standby" : "its standby lacks acknowledged writes";
-        return new VolumeObstacle(
-                WaitingReason.VOLUME_NODE,
-                subject + " is on node " + owner + ", which is unavailable, and does not fail over"
-                        + (cause.isEmpty() ? " yet" : ": " + cause),
-                choices);
-    }
-
-    private static Hint adoptStandby(ClusterState state, VolumeRecord volume) {
-        ReplicaPair pair = Replicas.pair(volume);
-        String standby = VolumeRecords.nodeName(state, pair.getStandbyId());
-        String loss = pair.hasInSyncUntil()
-                ? ", and lose the writes since "
-                        + ProtoTimes.instant(pair.getInSyncUntil()).truncatedTo(ChronoUnit.SECONDS)
-                : pair.getManual() ? ", and lose any writes from after the nodes lost contact" : "";
-        return new Hint(
-                "use the replica on " + standby + loss,
-                "skep volume adopt " + volume.getName() + " --node " + ShellWords.quote(standby));
     }
 }

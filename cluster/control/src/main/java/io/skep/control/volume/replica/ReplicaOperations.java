@@ -1,6 +1,9 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.move.Switchover;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -22,10 +25,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Derives the nodes' operations from the replication of a volume, and applies their reports. */
-final class ReplicaOperations {
+public final class ReplicaOperations {
     private ReplicaOperations() {}
 
-    static void add(ClusterState state, VolumeRecord volume, List<VolumeOperation> operations) {
+    public static void add(ClusterState state, VolumeRecord volume, List<VolumeOperation> operations) {
         ReplicaPair pair = Replicas.pair(volume);
         String generation = Long.toString(volume.getGeneration());
         if (Replicas.isConverting(volume) && !volume.getNodeId().isEmpty()) {
@@ -86,7 +89,7 @@ final class ReplicaOperations {
     }
 
     /** Applies the report of a current operation, and returns whether its event is accepted. */
-    static boolean report(
+    public static boolean report(
             Transaction transaction, Instant now, VolumeRecord volume, ReplicaOrder order, VolumeReport report) {
         switch (order.getRole()) {
             case PRIMARY, STANDBY -> {

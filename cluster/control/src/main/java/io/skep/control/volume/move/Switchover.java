@@ -1,5 +1,10 @@
-package io.skep.control.volume;
+package io.skep.control.volume.move;
 
+import io.skep.control.volume.Move;
+import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -15,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The move of replicated volumes. It waits until the target is their standby and in sync, stops the tasks, and
- * exchanges the roles once the primary has stepped down. {@link StandbyChoice} makes the target the standby.
+ * exchanges the roles once the primary has stepped down. {@code StandbyChoice} makes the target the standby.
  */
-final class Switchover {
+public final class Switchover {
     private Switchover() {}
 
-    static boolean awaitsDemotion(VolumeRecord volume) {
+    public static boolean awaitsDemotion(VolumeRecord volume) {
         return volume.getMove().getSwitchover() && volume.getMove().getPhase() == Phase.FINAL_COPY;
     }
 

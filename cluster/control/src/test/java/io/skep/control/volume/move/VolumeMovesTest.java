@@ -1,4 +1,4 @@
-package io.skep.control.volume;
+package io.skep.control.volume.move;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,9 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;

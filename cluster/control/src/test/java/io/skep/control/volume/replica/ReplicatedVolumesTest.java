@@ -1,7 +1,7 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
-import static io.skep.control.volume.ReplicatedCluster.manager;
-import static io.skep.control.volume.ReplicatedCluster.worker;
+import static io.skep.control.volume.replica.ReplicatedCluster.manager;
+import static io.skep.control.volume.replica.ReplicatedCluster.worker;
 import static io.skep.wire.NodeStatus.State.DOWN;
 import static io.skep.wire.NodeStatus.State.READY;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +16,9 @@ import io.skep.control.activity.ActivityLeases;
 import io.skep.control.explain.Explainer;
 import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.RestoredVolumes;
+import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.Kind;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.ChangeActivity;

@@ -1,8 +1,15 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
-import io.skep.common.ShellWords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.IdleUsers;
+import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.ReplicaObstacles;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.RestoreTarget;
+import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.move.MoveTargets;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -164,7 +171,7 @@ final class StandbyChoice {
 
     private @Nullable String rejection(List<VolumeRecord> volumes, Node node) {
         for (VolumeRecord volume : volumes) {
-            String occupied = occupied(volume, node);
+            String occupied = ReplicaObstacles.occupied(volume, node);
             if (occupied != null) {
                 return occupied;
             } else if (Replicas.pair(volume).getStandbyId().equals(node.getId())
@@ -173,21 +180,6 @@ final class StandbyChoice {
             }
         }
         return hasRoomFor(volumes, node) ? unfit(state, group, node, check) : "it failed to set up a replica";
-    }
-
-    /** Returns why an earlier replica of a volume keeps a node from becoming its standby, or null. */
-    static @Nullable String occupied(VolumeRecord volume, Node node) {
-        return volume.getReplication().getRetiredList().stream()
-                .filter(replica -> replica.getNodeId().equals(node.getId())
-                        && replica.getPair()
-                                .getId()
-                                .equals(Replicas.pair(volume).getId()))
-                .map(replica -> replica.getAction() == Action.KEEP
-                        ? "it keeps an earlier replica; delete that with \"skep volume rm " + volume.getName()
-                                + " --node " + ShellWords.quote(DisplayFormat.name(node)) + "\""
-                        : "it has yet to delete an earlier replica")
-                .findFirst()
-                .orElse(null);
     }
 
     /** Returns why a node could not take over the tasks of a group now, or null. */
@@ -215,7 +207,9 @@ final class StandbyChoice {
     }
 
     private VolumeRecord assign(VolumeRecord volume, @Nullable Node standby) {
-        if (standby == null || occupied(volume, standby) != null || !hasRoomFor(List.of(volume), standby)) {
+        if (standby == null
+                || ReplicaObstacles.occupied(volume, standby) != null
+                || !hasRoomFor(List.of(volume), standby)) {
             return Replicas.pair(volume).getRejectedIdsCount() > 0
                             || !Replicas.pair(volume).getStandbyId().isEmpty()
                     ? volume

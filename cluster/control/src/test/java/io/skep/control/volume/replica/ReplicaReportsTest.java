@@ -1,9 +1,10 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
 import static io.skep.wire.NodeStatus.State.DOWN;
 import static io.skep.wire.NodeStatus.State.READY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.control.volume.Replicas;
 import io.skep.wire.Command;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.NodeStatus;

@@ -1,4 +1,4 @@
-package io.skep.control.volume;
+package io.skep.control.volume.rename;
 
 import io.skep.control.activity.SupervisedOperation;
 import io.skep.control.activity.SupervisedStep;

@@ -1,10 +1,14 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
 import io.skep.common.ShellWords;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.volume.ReplicaObstacles;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.RestoredVolumes;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -51,7 +55,7 @@ public final class ReplicaCommands {
         } else if (standby && pair.getState() == State.IN_SYNC && Replicas.isReady(state, volume.getNodeId())) {
             throw refusal("volume " + volume.getName() + " is in sync; switch its roles with \"skep volume move "
                     + volume.getName() + " --to " + ShellWords.quote(DisplayFormat.name(node)) + "\"");
-        } else if (standby && !isStandbyUsable(volume)) {
+        } else if (standby && !ReplicaObstacles.isStandbyUsable(volume)) {
             throw refusal("the replica of volume " + volume.getName() + " on node " + DisplayFormat.name(node)
                     + " is incomplete, because its sync has not finished; wait for node "
                     + VolumeRecords.ownerName(state, volume) + ", or restore a backup");
@@ -81,13 +85,6 @@ public final class ReplicaCommands {
                 && !pair.getPrimaryUnavailable()
                 && pair.getPrimaryError().isEmpty()
                 && pair.getStandbyError().isEmpty();
-    }
-
-    /** Returns whether the standby has a complete copy, current or not. */
-    static boolean isStandbyUsable(VolumeRecord volume) {
-        ReplicaPair pair = Replicas.pair(volume);
-        return !pair.getStandbyId().isEmpty()
-                && (Replicas.isInSync(volume) || pair.hasInSyncUntil() || pair.getState() == State.RECOVERING);
     }
 
     /** Tells the nodes to delete all replicas of a volume. Its record goes when they have. */

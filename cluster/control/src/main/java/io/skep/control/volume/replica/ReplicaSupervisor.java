@@ -1,4 +1,4 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.activity.Activities;
@@ -7,6 +7,12 @@ import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.IdleUsers;
+import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.FeatureLevel;

@@ -1,4 +1,4 @@
-package io.skep.control.volume;
+package io.skep.control.volume.move;
 
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
@@ -8,6 +8,11 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.volume.IdleUsers;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

@@ -1,7 +1,8 @@
-package io.skep.control.volume;
+package io.skep.control.volume.rename;
 
 import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

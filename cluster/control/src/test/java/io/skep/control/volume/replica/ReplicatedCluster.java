@@ -1,10 +1,13 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumePinner;
+import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.Mount;

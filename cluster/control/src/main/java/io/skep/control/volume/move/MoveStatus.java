@@ -1,7 +1,9 @@
-package io.skep.control.volume;
+package io.skep.control.volume.move;
 
 import io.skep.common.ByteSizes;
 import io.skep.control.activity.Activity;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeProgress;

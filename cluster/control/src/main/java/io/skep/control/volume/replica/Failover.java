@@ -1,9 +1,13 @@
-package io.skep.control.volume;
+package io.skep.control.volume.replica;
 
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.notification.NotificationOutbox;
+import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

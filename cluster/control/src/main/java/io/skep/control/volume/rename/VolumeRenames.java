@@ -1,4 +1,4 @@
-package io.skep.control.volume;
+package io.skep.control.volume.rename;
 
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.ActivitySupervisor;
@@ -10,6 +10,12 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.Replicas;
+import io.skep.control.volume.RestoredVolumes;
+import io.skep.control.volume.SharedVolumeRules;
+import io.skep.control.volume.UpdateOperations;
+import io.skep.control.volume.VolumeAdoption;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -181,7 +187,7 @@ public final class VolumeRenames {
     }
 
     /** Returns what the node has to do now for the record of an old name, or null. */
-    static @Nullable VolumeOperation operation(ClusterState state, VolumeRecord from) {
+    public static @Nullable VolumeOperation operation(ClusterState state, VolumeRecord from) {
         VolumeRename rename = from.getRename();
         VolumeRecord to = state.volumes().get(rename.getTo());
         if (!isSource(from) || rename.getPhase() != Phase.RENAMING || to == null) {
@@ -199,7 +205,7 @@ public final class VolumeRenames {
                 .build();
     }
 
-    static void report(Transaction transaction, Instant now, VolumeRename rename, VolumeReport report) {
+    public static void report(Transaction transaction, Instant now, VolumeRename rename, VolumeReport report) {
         ClusterState state = transaction.state();
         Node node = state.nodes().get(rename.getNodeId());
         if (report.getState() == VolumeReport.State.FAILED) {
@@ -235,7 +241,7 @@ public final class VolumeRenames {
         }
     }
 
-    static void fail(Transaction transaction, VolumeRename rename, String error) {
+    public static void fail(Transaction transaction, VolumeRename rename, String error) {
         for (String name : List.of(rename.getFrom(), rename.getTo())) {
             VolumeRecord.Builder next = ended(record(transaction.state(), name), Phase.FAILED);
             next.getRenameBuilder().setError(error);

@@ -71,6 +71,10 @@ final class ActivityOwner {
         // A running service does not stay for the data of a stopped one.
         maySplit |= !stack.isDeployed()
                 || (isStopped(ActivityStack.DATABASE) && stack.services().size() > 1);
+        if (maySplit) {
+            // The next deployment may connect a moving volume to another, which the move has left behind.
+            excuse(ActivityKind.MOVE);
+        }
         for (Client client : List.copyOf(clients)) {
             if (client.advance()) {
                 clients.remove(client);
@@ -170,10 +174,8 @@ final class ActivityOwner {
                 .setTargetId(targetId)
                 .getRetentionBuilder()
                 .setSeconds(random.nextInt(60));
-        String id = cluster.hasDamagedPrimary() ? null : cluster.submit(command);
-        if (id != null && (maySplit || !stack.isDeployed())) {
-            // The next deployment may connect the volume to another, which the move has left behind.
-            cluster.activities.excuse(id);
+        if (!cluster.hasDamagedPrimary()) {
+            cluster.submit(command);
         }
     }
 

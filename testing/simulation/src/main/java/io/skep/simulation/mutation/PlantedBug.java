@@ -567,13 +567,13 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "update.getPreviousCount() > 0 && replacedBy(update) >= number"),
             new PlantedBug(
                     "a primary keeps its permission to write alone",
-                    "acknowledged data",
+                    "safe promotion",
                     "agent/ReplicaController",
                     "if (!pair.getManual()) { device.permit(false); }",
                     ""),
             new PlantedBug(
                     "a primary writes alone although its request has no response",
-                    "acknowledged data",
+                    "safe promotion",
                     "agent/ReplicaController",
                     "!send(syncing ? Event.SYNCING : Event.ALONE, percent)",
                     "!send(syncing ? Event.SYNCING : Event.ALONE, percent) && false"),
@@ -591,7 +591,7 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     ""),
             new PlantedBug(
                     "a standby is promoted although the primary may write without asking",
-                    "acknowledged data",
+                    "safe promotion",
                     "control/Failover",
                     "else if (pair.getManual())",
                     "else if (false)"),
@@ -603,13 +603,13 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     ""),
             new PlantedBug(
                     "an outdated replica can be promoted",
-                    "acknowledged data",
+                    "safe promotion",
                     "agent/ReplicaController",
                     "return status.disk() == Disk.UP_TO_DATE || status.disk() == Disk.CONSISTENT;",
                     "return status.disk() != Disk.DOWN && status.disk() != Disk.FAILED;"),
             new PlantedBug(
                     "a syncing standby counts as in sync",
-                    "acknowledged data",
+                    "no aborted operation",
                     "agent/ReplicaController",
                     "status.link() == Link.CONNECTED && status.disk() == Disk.UP_TO_DATE && status.peerDisk() == Disk.UP_TO_DATE",
                     "status.disk() == Disk.UP_TO_DATE && status.peerDisk() != Disk.DOWN"),

@@ -53,6 +53,7 @@ class PlantedBugTest {
             strings = {
                 "request outcomes are not recorded",
                 "reserved memory is not counted",
+                "a move proceeds during an import",
                 "an update completes before its last tasks run",
             })
     void plantedBugViolatesItsInvariant(String name) throws IOException, InterruptedException {

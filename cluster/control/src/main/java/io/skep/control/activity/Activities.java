@@ -119,8 +119,10 @@ public final class Activities {
     }
 
     private boolean meet(Activity one, Activity other) {
+        // A safe update needs the names of the volumes that it does not copy too.
+        boolean byStack = other.kind() == ActivityKind.DEPLOYMENT || one.kind() == ActivityKind.RENAME;
         return one.data().stream().anyMatch(name -> covers(other, name))
-                || (other.kind() == ActivityKind.DEPLOYMENT && deploysStackOf(other, one))
+                || (byStack && deploysStackOf(other, one))
                 || (isOfServices(one) && isOfServices(other) && one.stack().equals(other.stack()));
     }
 

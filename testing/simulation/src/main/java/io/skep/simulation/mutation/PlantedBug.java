@@ -124,7 +124,7 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "volume records",
                     "control/SupervisedJob",
                     "stopping(List.of(volume.getName()),",
-                    "stopping(job.getRestore() ? List.of() : List.of(volume.getName()),"),
+                    "stopping(job.getRestore() ? List.of(job.getId()) : List.of(volume.getName()),"),
             new PlantedBug(
                     "the copy on a former owner that is down is forgotten",
                     "volume records",

@@ -168,8 +168,8 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "MOVE R R W W",
                     "MOVE R R W ."),
             new PlantedBug(
-                    "a move starts during a safe update",
-                    "volume records",
+                    "a move waits for no other operation",
+                    "one operation at a time",
                     "control/VolumeMover",
                     "&& Move.blocker(cluster, state) == null",
                     ""),

@@ -124,6 +124,11 @@ public final class LeasedActivity implements AutoCloseable {
         ClusterState state = cluster.localState();
         while (true) {
             ActivityConflict conflict = new Activities(state).conflict(activity);
+            if (conflict != null
+                    && conflict.isRefusal()
+                    && state.activityLeases().get(id()) == null) {
+                throw conflict.toException();
+            }
             if (isRegistered() ? ActivityLeases.require(state, id()).getPhase() != Phase.WAITING : conflict == null) {
                 return true;
             }

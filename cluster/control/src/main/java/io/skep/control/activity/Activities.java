@@ -63,6 +63,18 @@ public final class Activities {
                 .anyMatch(activity -> !activity.waiting() && activity.kind() != ActivityKind.RUN);
     }
 
+    /** Returns whether a waiting operation, or a backup that has been put off, waits for this activity. */
+    public boolean isAwaited(String id) {
+        Stream<Activity> dueBackups = state.volumes().values().stream()
+                .filter(volume -> volume.getBackupReview().hasDueSince())
+                .map(volume ->
+                        Activity.of(ActivityKind.BACKUP, volume.getName()).asAutomatic(true));
+        return Stream.concat(all.stream().filter(Activity::waiting), dueBackups)
+                .map(this::conflict)
+                .anyMatch(
+                        conflict -> conflict != null && conflict.blocker().id().equals(id));
+    }
+
     /** Returns what keeps an operation from beginning, or null. A refusal takes precedence. */
     public @Nullable ActivityConflict conflict(Activity newcomer) {
         return all.stream()

@@ -156,7 +156,8 @@ public final class ActivityLeases {
         if (lease == null) {
             throw new CommandException(
                     Code.ABORTED,
-                    "the operation was given up, because it timed out or its node was lost; repeat the command");
+                    "the operation was given up, because it timed out, its node was lost, or a contradicting operation"
+                            + " began first; check \"skep status\", and repeat the command");
         }
         return lease;
     }

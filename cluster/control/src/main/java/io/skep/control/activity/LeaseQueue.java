@@ -67,10 +67,14 @@ public final class LeaseQueue implements Loop {
     }
 
     private void offerTurn(Transaction transaction, ActivityLease lease) {
-        if (new Activities(transaction.state()).conflict(RecordedActivities.lease(lease)) == null) {
+        ActivityConflict conflict = new Activities(transaction.state()).conflict(RecordedActivities.lease(lease));
+        if (conflict == null) {
             transaction.put(
                     Kind.ACTIVITY_LEASE,
                     lease.toBuilder().setPhase(Phase.RUNNING).build());
+        } else if (conflict.isRefusal()) {
+            // An operation from further up the queue, such as a rename, changes what the request meant.
+            ActivityLeases.end(transaction, lease.getId());
         } else {
             anyWaits = true;
         }

@@ -19,6 +19,7 @@ import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.activity.ConflictTable.Decision;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.BackupRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
@@ -35,8 +36,10 @@ import io.skep.wire.VolumeProgress;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport.State;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -294,6 +297,31 @@ final class ActivitiesTest {
         cluster.advance(ActivityLeases.TERM);
         assertThat(cluster.rejection(adopt)).contains("was given up");
         assertRunsOn("a");
+    }
+
+    @Test
+    void aQueuedRequestEndsWhenAContradictingOneBeginsFirst() {
+        String export = lease(ActivityKind.EXPORT, "data");
+        String rename = lease(ActivityKind.RENAME, "data");
+        stack.pass(Duration.ofSeconds(1));
+        lease(ActivityKind.RESTORE, "data");
+        assertThat(stack.state().activityLeases().values()).hasSize(3);
+
+        stack.execute(BusyStack.change(ChangeActivity.newBuilder().setEnd(export)));
+        assertThat(stack.state().activityLeases().values())
+                .map(ActivityLease::getId)
+                .containsExactly(rename);
+    }
+
+    @Test
+    void aBackupThatWasPutOffCountsAsWaiting() {
+        String id = lease(IMPORT, "data");
+        assertThat(new Activities(stack.state()).isAwaited(id)).isFalse();
+
+        cluster.change(transaction -> transaction.put(
+                Kind.VOLUME,
+                BackupRecords.due(Objects.requireNonNull(stack.state().volumes().get("data")), Instant.EPOCH)));
+        assertThat(new Activities(stack.state()).isAwaited(id)).isTrue();
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.skep.api.volume;
 
 import io.skep.api.http.ApiException;
 import io.skep.control.activity.Activities;
-import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityLeases;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
@@ -62,18 +61,10 @@ final class LeasedNodeCall {
             return;
         }
         var _ = ActivityLeases.require(state, leaseId);
-        if (isAbandoned.getAsBoolean() && isAwaited(new Activities(state))) {
+        if (isAbandoned.getAsBoolean() && new Activities(state).isAwaited(leaseId)) {
             throw new ApiException(
                     409,
                     "the client has stopped responding, and another operation needs the volume; repeat the command");
         }
-    }
-
-    private boolean isAwaited(Activities activities) {
-        return activities.all().stream()
-                .filter(Activity::waiting)
-                .map(activities::conflict)
-                .anyMatch(
-                        conflict -> conflict != null && conflict.blocker().id().equals(leaseId));
     }
 }

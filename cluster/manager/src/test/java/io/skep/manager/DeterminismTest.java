@@ -31,7 +31,7 @@ class DeterminismTest {
     private static final Pattern SHELL = Pattern.compile(
             "(Manager|NodeCaller|BlobRelay|NettyPeerChannels|GrpcRaftTransport|VirtualThreadScheduler|RandomIds"
                     + "|CertificateSigner|CallerIdentityFilter|TcpLivenessMonitor|ManagerTls|RaftConsensus"
-                    + "|JobThread)(\\$.*)?\\.class");
+                    + "|JobThread|LeasedActivity)(\\$.*)?\\.class");
 
     /** Patterns of class, method and descriptor, as in {@code java/lang/System.nanoTime()J}. */
     private static final List<Pattern> FORBIDDEN = Stream.of(

@@ -57,8 +57,12 @@ public final class ActivityRules {
                 onAbort(activity, failure);
             }
         }
+        List<String> earlier = running.stream().map(Activity::id).toList();
         running = new Activities(commit.after())
                 .all().stream().filter(activity -> !activity.waiting()).toList();
+        running.stream()
+                .filter(activity -> !earlier.contains(activity.id()))
+                .forEach(begun -> excuseRefusals(commit, begun));
         if (running.stream().anyMatch(activity -> activity.kind() == ActivityKind.RENAME)) {
             // A deployment that begins later still has the old name.
             commit.after().stackUpdates().values().stream()
@@ -74,6 +78,18 @@ public final class ActivityRules {
                         && shareData(commit.after(), one, other)) {
                     throw verdict.violation(TURNS, one.title() + " runs during " + other.title());
                 }
+            }
+        }
+    }
+
+    /** A request that has only waited may be refused at the moment when another operation gets its data. */
+    private void excuseRefusals(Commit commit, Activity begun) {
+        for (Activity queued : new Activities(commit.before()).all()) {
+            if (queued.waiting()
+                    && commit.before().activityLeases().get(queued.id()) != null
+                    && commit.after().activityLeases().get(queued.id()) == null
+                    && shareData(commit.after(), begun, queued)) {
+                excuse(queued.id());
             }
         }
     }

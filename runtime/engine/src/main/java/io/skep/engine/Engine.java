@@ -666,9 +666,12 @@ public final class Engine implements AutoCloseable {
     public void close() {
         devices.close();
         closeNetworks();
+        Connections opened = connections;
+        if (opened != null) {
+            opened.pipes().stopReading();
+        }
         executor.shutdownNow();
         timer.shutdownNow();
-        Connections opened = connections;
         if (opened != null) {
             opened.containerd().close();
             opened.pipes().close();

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -51,6 +52,9 @@ public final class Pipes implements AutoCloseable {
     private static final long STOP = 0;
     private static final Duration RETRY = Duration.ofMillis(2);
 
+    /** Limits the wait for sinks at a shutdown, because an attached client can block one. */
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(2);
+
     /** Consumes the data read from a pipe. */
     interface Sink {
         /**
@@ -85,6 +89,7 @@ public final class Pipes implements AutoCloseable {
     private final AtomicReference<@Nullable ReadBuffer> spare = new AtomicReference<>();
 
     private final AtomicBoolean spareAllocated = new AtomicBoolean();
+    private final AtomicBoolean stopping = new AtomicBoolean();
 
     /**
      * Starts the polling thread.
@@ -165,9 +170,31 @@ public final class Pipes implements AutoCloseable {
         }
     }
 
+    /**
+     * Leaves further output in the pipes for the next engine, and waits until the sinks have consumed what was read.
+     * Interrupting the executor before that would lose it.
+     */
+    public void stopReading() {
+        if (stopping.getAndSet(true)) {
+            return;
+        }
+        long deadlineNanos = System.nanoTime() + DELIVERY_TIMEOUT.toNanos();
+        try {
+            for (Handle handle : handles.values()) {
+                if (handle instanceof PipeReader reader
+                        && reader.lock.tryLock(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                    reader.lock.unlock();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     /** Stops the thread and closes all pipes without notifying their sinks. */
     @Override
     public void close() {
+        stopReading();
         try (Arena arena = Arena.ofConfined()) {
             LinuxPipes.write(stop, arena.allocateFrom(ValueLayout.JAVA_LONG, 1));
             thread.join();
@@ -239,7 +266,7 @@ public final class Pipes implements AutoCloseable {
                 large = busy ? takeLargeBuffer(arena) : null;
                 ReadBuffer buffer = large == null ? new ReadBuffer(arena, CHUNK_BYTES) : large;
                 busy = false;
-                while (!closed) {
+                while (!closed && !stopping.get()) {
                     int length = LinuxPipes.read(fd, buffer.memory);
                     if (length == 0) {
                         finish();

@@ -9,6 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,6 +86,35 @@ final class PipesTest {
             out.write(LARGE);
         }
         assertThat(gathered.all.get(30, TimeUnit.SECONDS)).isEqualTo(LARGE);
+    }
+
+    @Test
+    void aShutdownWaitsForTheChunkInFlightAndLeavesTheRest() throws Exception {
+        Path pipe = pipe("out");
+        Thread stopper = Thread.ofPlatform().unstarted(pipes::stopReading);
+        CompletableFuture<Boolean> awaited = new CompletableFuture<>();
+        try (RandomAccessFile shim = new RandomAccessFile(pipe.toFile(), "rw")) {
+            pipes.read(pipe, new Pipes.Sink() {
+                @Override
+                public void accept(byte[] bytes, int length) throws IOException {
+                    stopper.start();
+                    while (stopper.isAlive() && stopper.getState() != Thread.State.TIMED_WAITING) {
+                        Thread.onSpinWait();
+                    }
+                    shim.write('2');
+                    awaited.complete(stopper.isAlive());
+                }
+
+                @Override
+                public void end() {}
+            });
+            shim.write('1');
+
+            assertThat(awaited.get()).isTrue();
+            stopper.join();
+            shim.write('3');
+            assertThat((char) shim.read()).isEqualTo('2');
+        }
     }
 
     @Test

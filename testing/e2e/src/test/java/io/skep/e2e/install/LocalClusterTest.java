@@ -2,8 +2,8 @@ package io.skep.e2e.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.lab.FailureDiagnostics;
 import io.skep.e2e.lab.LabAddresses;
+import io.skep.e2e.lab.LabLogs;
 import io.skep.e2e.lab.Shell;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,12 +27,12 @@ class LocalClusterTest {
     }
 
     private static String logs() {
-        return FailureDiagnostics.tails(Path.of(STATE), "*/engine.log");
+        return LabLogs.tails(Path.of(STATE), "*/engine.log");
     }
 
     @Test
     void upCreatesReachableClusterAndDownRemovesIt() {
-        FailureDiagnostics.Source diagnostics = FailureDiagnostics.register(LocalClusterTest::logs);
+        LabLogs.Source diagnostics = LabLogs.register(LocalClusterTest::logs);
         Shell.Result down;
         try {
             String report = skep("up").expect();

@@ -31,7 +31,7 @@ public final class DebianLab implements AutoCloseable {
     private final Lab network;
     private final Path laptop;
     private final List<DebianHost> hosts = new ArrayList<>();
-    private final FailureDiagnostics.Source diagnostics = FailureDiagnostics.register(this::journals);
+    private final LabLogs.Source diagnostics = LabLogs.register(this::journals);
     private boolean rebootable;
 
     /** Creates a lab without hosts; the parameter is that of {@link Lab#Lab(String)}. */
@@ -199,8 +199,7 @@ public final class DebianLab implements AutoCloseable {
     private String journals() {
         return hosts.stream()
                 .map(host -> "--- journal of " + host.name() + "\n"
-                        + host.shell("journalctl -o short-precise -u 'skep*' -u docker -n "
-                                        + FailureDiagnostics.LOG_LINES)
+                        + host.shell("journalctl -o short-precise -u 'skep*' -u docker -n " + LabLogs.LOG_LINES)
                                 .out())
                 .collect(Collectors.joining());
     }

@@ -24,7 +24,7 @@ class FailureDiagnosticsTest {
 
         @Test
         void firstPasses() {
-            FailureDiagnostics.register(() -> "").keep("of an earlier test");
+            LabLogs.register(() -> "").keep("of an earlier test");
             log(open, "of an open lab");
         }
 

@@ -23,7 +23,7 @@ public final class Lab implements AutoCloseable {
     private final String cli;
     private final Path state;
     private final Map<Integer, LabHost> hosts = new TreeMap<>();
-    private final FailureDiagnostics.Source diagnostics;
+    private final LabLogs.Source diagnostics;
 
     /**
      * Creates a lab on a free subnet.
@@ -45,7 +45,7 @@ public final class Lab implements AutoCloseable {
         this.cli = cli;
         this.state = Path.of("/var/tmp/skep-e2e-" + prefix);
         hosts("down");
-        this.diagnostics = FailureDiagnostics.register(
+        this.diagnostics = LabLogs.register(
                 () -> hosts().stream().map(LabHost::clusterState).collect(Collectors.joining()) + logs());
     }
 
@@ -55,7 +55,7 @@ public final class Lab implements AutoCloseable {
     }
 
     private String logs() {
-        return FailureDiagnostics.tails(state, "*/engine.log");
+        return LabLogs.tails(state, "*/engine.log");
     }
 
     public String prefix() {

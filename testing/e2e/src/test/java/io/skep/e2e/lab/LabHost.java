@@ -245,7 +245,7 @@ public final class LabHost {
 
     /** Returns the cluster as this host knows it, and the end of its log. */
     public String diagnostics() {
-        return clusterState() + FailureDiagnostics.tails(directory, "engine.log");
+        return clusterState() + LabLogs.tails(directory, "engine.log");
     }
 
     /** Returns which nodes and services the engine of this host knows. */

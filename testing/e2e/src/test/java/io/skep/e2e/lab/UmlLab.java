@@ -26,7 +26,7 @@ public final class UmlLab implements AutoCloseable {
     private final String prefix;
     private final Path state;
     private final Map<String, String> environment;
-    private final FailureDiagnostics.Source diagnostics;
+    private final LabLogs.Source diagnostics;
 
     /**
      * Boots the guests, which can read the source tree and the JDK.
@@ -54,7 +54,7 @@ public final class UmlLab implements AutoCloseable {
                         List.of(HOME + "/bin/lib/uml/make-kit", kit.toString(), forSkep ? "--netfilter" : ""))
                 .expect();
         run("down").expect();
-        this.diagnostics = FailureDiagnostics.register(this::logs);
+        this.diagnostics = LabLogs.register(this::logs);
         try {
             control("up", guests);
         } catch (AssertionError e) {
@@ -91,7 +91,7 @@ public final class UmlLab implements AutoCloseable {
 
     /** Returns the end of each guest's console. */
     public String logs() {
-        return FailureDiagnostics.tails(state, "*/console");
+        return LabLogs.tails(state, "*/console");
     }
 
     /** Runs a command of the lab's script, such as {@code poweroff}. */

@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
         footer = {"skep stack rm shop", "skep stack rm shop --volumes"},
         mixinStandardHelpOptions = true)
 final class StackRemoveCommand implements Callable<Integer> {
-    private static final Duration BACKUP_POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration OPERATION_POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final CommandContext terminal;
     private final StackOutput output;
@@ -111,7 +111,7 @@ final class StackRemoveCommand implements Callable<Integer> {
         if (!confirmed && !volumes.deleted().isEmpty()) {
             Confirmation.require(terminal, "nothing was changed");
         }
-        awaitBackups(api, volumes);
+        awaitBackupsAndRuns(api, volumes);
         for (String name : deployed) {
             var _ = removal.remove(name, timeout);
             reportRemoved(api, name);
@@ -119,25 +119,26 @@ final class StackRemoveCommand implements Callable<Integer> {
         volumes.delete(output::print);
     }
 
-    /** The daemon deletes no volume during its backup, but a dump command also needs the services. */
-    private void awaitBackups(StackApi api, StackVolumes volumes) throws IOException, InterruptedException {
+    /** The daemon deletes no volume that is in use, but a dump and {@code skep run} also need the services. */
+    private void awaitBackupsAndRuns(StackApi api, StackVolumes volumes) throws IOException, InterruptedException {
         List<String> deleted =
                 volumes.deleted().stream().map(VolumeDetails::name).toList();
         AtomicReference<String> awaited = new AtomicReference<>("");
-        var _ = PollLoop.every(BACKUP_POLL_INTERVAL).until(_ -> {
-            String backup = api.findOrEmpty(StatusRoutes.STATUS.at()).operations().stream()
-                    .filter(each -> each.kind() == DataOperation.Kind.BACKUP
+        var _ = PollLoop.every(OPERATION_POLL_INTERVAL).until(_ -> {
+            String operation = api.findOrEmpty(StatusRoutes.STATUS.at()).operations().stream()
+                    .filter(each -> (each.kind() == DataOperation.Kind.BACKUP
+                                    || (each.kind() == DataOperation.Kind.RUN && !each.waiting()))
                             && each.data().stream().anyMatch(deleted::contains))
                     .map(DataOperation::description)
                     .findFirst()
                     .orElse("");
-            String previous = awaited.getAndSet(backup);
-            if (!backup.isEmpty() && !backup.equals(previous)) {
-                terminal.err().println("Waiting for " + JsonFields.printable(backup) + ".");
+            String previous = awaited.getAndSet(operation);
+            if (!operation.isEmpty() && !operation.equals(previous)) {
+                terminal.err().println("Waiting for " + JsonFields.printable(operation) + ".");
                 terminal.err().flush();
             }
             // Looks twice after a backup, because that of the next volume may follow.
-            return backup.isEmpty() && previous.isEmpty() ? Optional.of(true) : Optional.empty();
+            return operation.isEmpty() && previous.isEmpty() ? Optional.of(true) : Optional.empty();
         });
     }
 

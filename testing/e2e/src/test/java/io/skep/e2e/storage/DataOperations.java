@@ -26,6 +26,9 @@ final class DataOperations {
     /** After these, the volume or the service is no longer the one that a waiting command named. */
     private static final Set<ActivityKind> TAKE_DATA_AWAY = EnumSet.of(ActivityKind.RENAME, ActivityKind.REMOVAL);
 
+    private static final Set<ActivityKind> CHANGE_SERVICES =
+            EnumSet.of(ActivityKind.DEPLOYMENT, ActivityKind.SAFE_UPDATE, ActivityKind.REMOVAL);
+
     private final LedgerCluster cluster;
     private final LedgerOwner owner;
     private final LedgerClient client;
@@ -150,11 +153,19 @@ final class DataOperations {
 
     private boolean mayFail(Started operation) {
         Started first = started.getFirst();
-        // These hosts have no DRBD, so a conversion fails. It must still not disturb the other operation.
-        return operation.kind() == ActivityKind.CONVERSION
-                || (!operation.equals(first)
-                        && (TAKE_DATA_AWAY.contains(first.kind())
-                                || ConflictTable.decide(operation.kind(), first.kind())
-                                        == ConflictTable.Decision.REFUSED));
+        ActivityKind kind = operation.kind();
+        if (kind == ActivityKind.CONVERSION) {
+            // These hosts have no DRBD. The failing conversion must still not disturb the other operation.
+            return true;
+        } else if (operation.equals(first)) {
+            // The owner's next change to the stack supersedes a plain deployment.
+            return kind == ActivityKind.DEPLOYMENT
+                    && started.size() > 1
+                    && CHANGE_SERVICES.contains(started.getLast().kind());
+        }
+        boolean secondWriter = kind == ActivityKind.RUN && first.kind() == ActivityKind.RUN;
+        return secondWriter
+                || TAKE_DATA_AWAY.contains(first.kind())
+                || ConflictTable.decide(kind, first.kind()) == ConflictTable.Decision.REFUSED;
     }
 }

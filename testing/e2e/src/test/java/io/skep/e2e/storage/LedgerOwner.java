@@ -125,9 +125,12 @@ final class LedgerOwner {
                 .noneMatch(line -> line.matches(STACK + "_" + volume + " +pinned .*"));
     }
 
-    /** Returns whether {@code skep status} shows an operation that runs or waits. */
+    /** Returns whether {@code skep status} shows a deployment, or an operation on the database's volume. */
     boolean hasActivity() {
-        return manager().skep("status", "--format=json").out().contains("\"Operations\":[{");
+        String status = manager().skep("status", "--format=json").out();
+        int start = status.indexOf("\"Operations\":[{");
+        String operations = start < 0 ? "" : status.substring(start);
+        return operations.contains("\"deployment\"") || operations.contains("\"" + STACK + "_" + volume + "\"");
     }
 
     Shell.Result deployWithDocker() {

@@ -171,15 +171,7 @@ class WaitingOperationsTest {
     void removingAStackLetsItsBackupFinish() throws IOException, InterruptedException {
         skep("start site_web").expect();
         var backup = stalled("backup run site_data", BACKUP);
-        Process removal = new ProcessBuilder(
-                        System.getProperty("skep.home") + "/bin/skep",
-                        "stack",
-                        "rm",
-                        "site",
-                        "--volumes",
-                        "--yes",
-                        "--host=" + manager.socket())
-                .start();
+        Process removal = removeWithVolumes("site");
         try {
             assertThat(removal.errorReader().lines().anyMatch(line -> line.contains("Waiting for " + BACKUP)))
                     .isTrue();
@@ -224,6 +216,33 @@ class WaitingOperationsTest {
         move.join().expect();
         assertThat(manager.directory().resolve("data/engine/volumes/site_data/_data/index.html"))
                 .hasContent("latest");
+    }
+
+    @Test
+    @Order(8)
+    void removingAStackLetsARunFinish() throws IOException, InterruptedException {
+        skep("stack deploy wiki --resolve-image=never -c " + composeFile("exec sleep 1000"))
+                .expect();
+        Path fifo = worker.directory().resolve("data/engine/volumes/wiki_data/_data/fifo");
+        Shell.run("mkfifo", fifo.toString()).expect();
+        var run = inBackground("run --interactive=false --entrypoint=grep wiki_web migrated /data/fifo", "skep run");
+        Process removal = removeWithVolumes("wiki");
+        try {
+            assertThat(removal.errorReader().lines().anyMatch(line -> line.contains("skep run")))
+                    .isTrue();
+            Shell.run("sh", "-c", "echo migrated >" + fifo).expect();
+
+            run.join().expect();
+            assertThat(removal.waitFor()).isZero();
+        } finally {
+            removal.destroy();
+        }
+    }
+
+    private Process removeWithVolumes(String stack) throws IOException {
+        String skep = System.getProperty("skep.home") + "/bin/skep";
+        return new ProcessBuilder(skep, "stack", "rm", stack, "--volumes", "--yes", "--host=" + manager.socket())
+                .start();
     }
 
     private Path composeFile(String script) throws IOException {

@@ -40,6 +40,15 @@ public enum SkepLabel {
             "up to 32 names, separated by commas",
             "more [DNS names](../guides/ports-and-names.md#names-of-a-service) on the service's networks; a"
                     + " change restarts nothing"),
+    CONTAINER_NAME(
+            "io.skep.container-name",
+            List.of(SERVICE),
+            USER,
+            0,
+            OPERATOR,
+            "a name",
+            "what [commands](../guides/daily-use.md#names) call its container; deployments set it from"
+                    + " `container_name`"),
     NAME(
             "io.skep.name",
             List.of(SERVICE, CONTAINER),

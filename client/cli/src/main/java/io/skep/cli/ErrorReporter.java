@@ -40,7 +40,7 @@ final class ErrorReporter {
         print(
                 command.getErr(),
                 suggestion.orElse(message + "; see: " + command.getCommandSpec().qualifiedName() + " --help"));
-        return CommandLine.ExitCode.USAGE;
+        return command.getCommandSpec().exitCodeOnInvalidInput();
     }
 
     /** Reports a failed command. */

@@ -10,7 +10,8 @@ final class HelpLayout {
     private static final int NAME_COLUMN_WIDTH = 14;
     private static final List<Section> SECTIONS = List.of(
             new Section(
-                    "Deploy applications", List.of("stack", "update", "job", "secret", "config", "registry", "proxy")),
+                    "Deploy applications",
+                    List.of("compose", "stack", "update", "job", "secret", "config", "registry", "proxy")),
             new Section(
                     "Monitor and troubleshoot",
                     List.of("status", "why", "logs", "notify", "top", "dashboard", "net", "doctor")),

@@ -8,6 +8,7 @@ import io.skep.cli.certs.CertsCommand;
 import io.skep.cli.cluster.ClusterCommand;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormerSpelling;
+import io.skep.cli.compose.ComposeCommand;
 import io.skep.cli.config.ConfigCommand;
 import io.skep.cli.container.CopyCommand;
 import io.skep.cli.container.ExecCommand;
@@ -97,7 +98,7 @@ public final class Main implements Runnable {
     static CommandLine commandLine(CommandContext raw, String... arguments) {
         CommandContext terminal = raw.escaping();
         ErrorReporter failures = new ErrorReporter(raw.environment());
-        Map<String, Supplier<CommandLine>> subcommands = subcommands(raw, terminal);
+        Map<String, Supplier<CommandLine>> subcommands = subcommands(raw, terminal, arguments);
         // Reading the annotations of all subcommands would take a quarter of the run time. Completion lists them all.
         String selected = GlobalOptions.subcommand(arguments);
         if ((subcommands.containsKey(selected) && !selected.equals("completion"))
@@ -114,7 +115,7 @@ public final class Main implements Runnable {
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
                 // An argument such as @data.json belongs to the command in the container.
-                .setExpandAtFiles(!Set.of("exec", "run", "cp").contains(selected))
+                .setExpandAtFiles(!Set.of("exec", "run", "cp", "compose").contains(selected))
 
                 // A context may be named "backup" or "cluster".
                 .setAllowSubcommandsAsOptionParameters(true)
@@ -129,7 +130,8 @@ public final class Main implements Runnable {
                 .setExecutionExceptionHandler(failures::reportFailure);
     }
 
-    private static Map<String, Supplier<CommandLine>> subcommands(CommandContext raw, CommandContext terminal) {
+    private static Map<String, Supplier<CommandLine>> subcommands(
+            CommandContext raw, CommandContext terminal, String... arguments) {
         Map<String, Supplier<CommandLine>> all = new LinkedHashMap<>();
         all.put("user", () -> UserCommand.commandLine(terminal));
         all.put("access", () -> AccessCommand.commandLine(terminal));
@@ -138,6 +140,7 @@ public final class Main implements Runnable {
         all.put("certs", () -> CertsCommand.commandLine(terminal));
         all.put("cluster", () -> ClusterCommand.commandLine(raw));
         all.put("completion", () -> new CommandLine(new CompletionCommand(terminal)));
+        all.put("compose", () -> ComposeCommand.commandLine(raw, ClientVersion::text, List.of(arguments)));
         all.put("config", () -> ConfigCommand.commandLine(terminal));
         all.put("cp", () -> new CommandLine(new CopyCommand(terminal)));
         all.put("exec", () -> ExecCommand.commandLine(terminal));

@@ -161,6 +161,8 @@ class CommandTreeTest {
     @Test
     void everyReportHasAFormatOption() {
         assertThat(leaves())
+                // These have the options of Docker Compose.
+                .filteredOn(command -> !command.qualifiedName().startsWith("skep compose "))
                 .filteredOn(command -> command.findOption("--format") == null)
                 .map(command -> command.qualifiedName().substring("skep ".length()))
                 .containsExactlyInAnyOrderElementsOf(NOT_REPORTS);

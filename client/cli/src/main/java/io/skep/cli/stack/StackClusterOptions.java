@@ -1,9 +1,6 @@
 package io.skep.cli.stack;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.engine.ClientPrograms;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.ByteSizes;
 import io.skep.common.ControlCharacters;
@@ -19,10 +16,8 @@ import io.skep.compose.file.Diagnostics;
 import io.skep.compose.ship.ProjectDigestCache;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
@@ -124,30 +119,7 @@ final class StackClusterOptions {
         if (stack.services().stream().allMatch(service -> service.build() == null)) {
             return plan;
         }
-        StackBuilds.DockerRunner docker =
-                (arguments, environment, input) -> docker(arguments, environment, input, terminal);
+        DockerProcess docker = new DockerProcess(daemon(terminal), terminal.environment(), terminal.err()::println);
         return planner.plan(new StackBuilds(api, docker, diagnostics, terminal.err()::println).build(stack));
-    }
-
-    private int docker(List<String> arguments, Map<String, String> environment, String input, CommandContext terminal)
-            throws IOException, InterruptedException {
-        ProcessBuilder command = new ClientPrograms(terminal.environment())
-                .process(daemon(terminal).docker(arguments))
-                .redirectErrorStream(true);
-        command.environment().putAll(environment);
-        Process process = command.start();
-        try {
-            Thread copier = Thread.ofVirtual()
-                    .start(() -> process.inputReader(UTF_8).lines().forEach(terminal.err()::println));
-            try (OutputStream in = process.getOutputStream()) {
-                in.write(input.getBytes(UTF_8));
-            } catch (IOException e) {
-                // It exited early; its output and exit code say why.
-            }
-            copier.join();
-            return process.waitFor();
-        } finally {
-            process.destroy();
-        }
     }
 }

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -89,6 +90,12 @@ public final class StackFileOptions {
                     "Mounted file or directory whose content replaces that in its volume; the replaced files are kept aside")
     private List<String> overwrite = new ArrayList<>();
 
+    private boolean searchesParents;
+    private boolean readsDotEnv = true;
+
+    /** Standard input and pipes can be read only once. */
+    private final Map<String, ComposeSource> contents = new HashMap<>();
+
     StackFileOptions() {}
 
     public StackFileOptions(List<String> files, @Nullable Path directory, List<String> variableFiles) {
@@ -97,26 +104,52 @@ public final class StackFileOptions {
         this.variableFiles = variableFiles;
     }
 
+    /** Takes the options of {@code skep compose}, which also finds the files in a directory above. */
+    public StackFileOptions asCompose(String name, List<String> profiles, List<String> ignored, boolean readsDotEnv) {
+        this.name = name;
+        this.profiles = profiles;
+        this.ignored = ignored;
+        this.readsDotEnv = readsDotEnv;
+        this.searchesParents = true;
+        return this;
+    }
+
     /** Returns the name under which the files are deployed, or null if there are none. They need not be complete. */
     public @Nullable String projectName(Map<String, String> environment) throws IOException {
-        Diagnostics diagnostics = new Diagnostics();
-        if (files.isEmpty() && directory == null) {
-            ProjectFiles here = new LocalProjectFiles(HERE);
-            if (ComposeFiles.defaults(here).isEmpty()) {
-                Map<String, String> variables;
-                try {
-                    variables = ComposeFiles.variables(here, read(variableFiles), environment, diagnostics);
-                } catch (ComposeException e) {
-                    // Outside a project, .env belongs to some other program.
-                    variables = environment;
-                }
-                if (ComposeFiles.listed(variables, File.pathSeparator).isEmpty()) {
-                    String given = variables.getOrDefault(ComposeLoader.PROJECT_NAME, "");
-                    return given.isEmpty() ? null : given;
-                }
-            }
+        if (!exist(environment) && (directory == null || searchesParents)) {
+            String given = variablesOutsideProject(environment).getOrDefault(ComposeLoader.PROJECT_NAME, "");
+            return given.isEmpty() ? null : given;
         }
+        Diagnostics diagnostics = new Diagnostics();
         return ComposeLoader.name(input(environment, diagnostics), diagnostics);
+    }
+
+    /** Returns whether any Compose file is named or found. */
+    public boolean exist(Map<String, String> environment) throws IOException {
+        return !files.isEmpty()
+                || !defaultFiles().isEmpty()
+                || !ComposeFiles.listed(variablesOutsideProject(environment), File.pathSeparator)
+                        .isEmpty();
+    }
+
+    private Map<String, String> variablesOutsideProject(Map<String, String> environment) throws IOException {
+        try {
+            return ComposeFiles.variables(
+                    new LocalProjectFiles(start()), variableSources(), environment, new Diagnostics());
+        } catch (ComposeException e) {
+            // This .env belongs to some other program.
+            return environment;
+        }
+    }
+
+    private Path start() {
+        return Objects.requireNonNullElse(directory, HERE);
+    }
+
+    private List<ComposeSource> variableSources() throws IOException {
+        return variableFiles.isEmpty() && !readsDotEnv
+                ? List.of(new ComposeSource(".env", new byte[0]))
+                : read(variableFiles);
     }
 
     ComposeProject load(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
@@ -129,15 +162,18 @@ public final class StackFileOptions {
         return ComposeLoader.load(input(environment, diagnostics), services, diagnostics);
     }
 
-    private ComposeInput input(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
-        List<ComposeSource> variableSources = read(variableFiles);
+    public ComposeInput input(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
+        List<ComposeSource> variableSources = variableSources();
         Map<String, String> variables = environment;
         List<String> paths = files;
         if (paths.isEmpty()) {
-            ProjectFiles start = new LocalProjectFiles(Objects.requireNonNullElse(directory, HERE));
+            ProjectFiles start = new LocalProjectFiles(start());
             variables = ComposeFiles.variables(start, variableSources, environment, diagnostics);
             List<String> listed = ComposeFiles.listed(variables, File.pathSeparator);
-            paths = listed.isEmpty() ? defaultFiles(start) : located(listed, start);
+            paths = listed.isEmpty() ? defaultFiles() : located(listed, start);
+        }
+        if (paths.isEmpty()) {
+            throw new IOException("found no compose.yaml or docker-compose.yml; name a file with -c");
         }
         // A pipe, as from <(envsubst), is in no project's directory.
         Path first = Path.of(paths.getFirst());
@@ -183,21 +219,30 @@ public final class StackFileOptions {
                 .toList();
     }
 
-    private static List<String> defaultFiles(ProjectFiles start) throws IOException {
-        List<String> found = ComposeFiles.defaults(start);
-        if (found.isEmpty()) {
-            throw new IOException("found no compose.yaml or docker-compose.yml; name a file with -c");
+    private List<String> defaultFiles() {
+        for (Path path = start();
+                path != null;
+                path = path.toAbsolutePath().normalize().getParent()) {
+            ProjectFiles candidate = new LocalProjectFiles(path);
+            List<String> found = ComposeFiles.defaults(candidate);
+            if (!found.isEmpty() || !searchesParents) {
+                return found.stream().map(candidate::describe).toList();
+            }
         }
-        return found.stream().map(start::describe).toList();
+        return List.of();
     }
 
-    private static List<ComposeSource> read(List<String> paths) throws IOException {
+    private List<ComposeSource> read(List<String> paths) throws IOException {
         List<ComposeSource> sources = new ArrayList<>();
         for (String path : paths) {
-            sources.add(
-                    path.equals("-")
-                            ? new ComposeSource("stdin", System.in.readNBytes(ComposeSource.BYTES_MAX + 1))
-                            : new ComposeSource(path, new LocalProjectFiles(HERE).read(path)));
+            ComposeSource source = contents.get(path);
+            if (source == null) {
+                source = path.equals("-")
+                        ? new ComposeSource("stdin", System.in.readNBytes(ComposeSource.BYTES_MAX + 1))
+                        : new ComposeSource(path, new LocalProjectFiles(HERE).read(path));
+                contents.put(path, source);
+            }
+            sources.add(source);
         }
         return sources;
     }

@@ -10,13 +10,14 @@ import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Prints the notes and errors about a stack's files on standard error. */
-final class StackFindings {
+public final class StackFindings {
     /** A step that reports to the diagnostics that it is given. */
     @FunctionalInterface
-    interface Step<T> {
+    public interface Step<T> {
         T run(Diagnostics diagnostics) throws IOException, InterruptedException;
     }
 
@@ -24,13 +25,18 @@ final class StackFindings {
 
     /** Runs a step and prints its findings. Errors are summarized in one exception that suggests a fix. */
     static <T> T report(PrintWriter err, Step<T> step) throws IOException, InterruptedException {
+        return report(err, _ -> true, step);
+    }
+
+    public static <T> T report(PrintWriter err, Predicate<Diagnostic> shown, Step<T> step)
+            throws IOException, InterruptedException {
         Diagnostics diagnostics = new Diagnostics();
         try {
             return step.run(diagnostics);
         } catch (ComposeException e) {
             throw new IOException(summary(e.diagnostics()), e);
         } finally {
-            NoteGroups.lines(diagnostics.all())
+            NoteGroups.lines(diagnostics.all().stream().filter(shown).toList())
                     .forEach(line -> err.println(
                             ControlCharacters.escape(UserErrorText.clean(line).replaceAll("(?<=\\S)\\s+", " "))));
         }

@@ -11,12 +11,12 @@ import io.skep.dashboard.UserErrorText;
 import java.io.PrintWriter;
 
 /** Prints the progress and the failures of the stack commands. */
-record StackOutput(CommandContext terminal) {
-    void print(String line) {
+public record StackOutput(CommandContext terminal) {
+    public void print(String line) {
         terminal.out().println(printable(UserErrorText.clean(line)));
     }
 
-    SafeUpdateFailedException explain(SafeUpdateFailedException failure) {
+    public SafeUpdateFailedException explain(SafeUpdateFailedException failure) {
         if (!failure.log().isEmpty()) {
             PrintWriter err = terminal.err();
             err.println();
@@ -28,7 +28,7 @@ record StackOutput(CommandContext terminal) {
     }
 
     /** Lists the services that a dependency blocks, then explains each service that failed. */
-    DeployFailedException explain(DeployFailedException failure) {
+    public DeployFailedException explain(DeployFailedException failure) {
         PrintWriter err = terminal.err();
         if (!failure.blocked().isEmpty()) {
             err.println();

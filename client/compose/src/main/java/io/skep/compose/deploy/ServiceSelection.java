@@ -63,10 +63,8 @@ public final class ServiceSelection {
         diagnostics.requireNoErrors();
         while (!open.isEmpty()) {
             StackModel.Service dependent = open.remove();
-            for (String entry : new JsonView(dependent.spec())
-                    .text("Labels", SkepLabel.DEPENDS_ON.key())
-                    .split(",", -1)) {
-                StackModel.Service needed = byName.get(entry.strip().replaceFirst("[:?].*", ""));
+            for (String name : dependencies(dependent)) {
+                StackModel.Service needed = byName.get(name);
                 if (needed != null
                         && (isMigration(needed) || !deployed.specs().containsKey(needed.name()))
                         && selected.add(needed.name())) {
@@ -76,6 +74,37 @@ public final class ServiceSelection {
             }
         }
         return only(stack, selected);
+    }
+
+    /** Selects as Compose does: the services with these keys, or all if there are none, and all that they depend on. */
+    public static StackModel select(StackModel stack, Collection<String> keys, boolean withDependencies) {
+        if (keys.isEmpty()) {
+            return stack;
+        }
+        Set<String> selected = new HashSet<>();
+        for (StackModel.Service service : stack.services().reversed()) {
+            if (keys.contains(key(service))) {
+                selected.add(service.name());
+            }
+            if (withDependencies && selected.contains(service.name())) {
+                selected.addAll(dependencies(service));
+            }
+        }
+        return only(stack, selected);
+    }
+
+    /** Returns the name that a service has in the files. */
+    public static String key(StackModel.Service service) {
+        String path = service.origin().path();
+        return path.substring(path.indexOf('.') + 1);
+    }
+
+    private static List<String> dependencies(StackModel.Service service) {
+        return Stream.of(new JsonView(service.spec())
+                        .text("Labels", SkepLabel.DEPENDS_ON.key())
+                        .split(",", -1))
+                .map(entry -> entry.strip().replaceFirst("[:?].*", ""))
+                .toList();
     }
 
     private static StackModel.@Nullable Service find(
@@ -93,7 +122,8 @@ public final class ServiceSelection {
                 && spec.text("Labels", SkepLabel.SCHEDULE.key()).isBlank();
     }
 
-    private static StackModel only(StackModel stack, Set<String> selected) {
+    /** Returns the services with these names in the cluster. The others count as inactive. */
+    public static StackModel only(StackModel stack, Set<String> selected) {
         List<StackModel.Service> services = stack.services().stream()
                 .filter(service -> selected.contains(service.name()))
                 .toList();

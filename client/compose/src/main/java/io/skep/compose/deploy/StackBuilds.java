@@ -26,6 +26,13 @@ public final class StackBuilds {
                 throws IOException, InterruptedException;
     }
 
+    /** When to build the image of a service. */
+    public enum When {
+        ALWAYS,
+        MISSING,
+        NEVER
+    }
+
     private final StackApi api;
     private final DockerRunner docker;
     private final Diagnostics diagnostics;

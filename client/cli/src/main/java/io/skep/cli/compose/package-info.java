@@ -1,0 +1,5 @@
+/** {@code skep compose}: the commands of Docker Compose, as a front for the planner and the deployments of stacks. */
+@NullMarked
+package io.skep.cli.compose;
+
+import org.jspecify.annotations.NullMarked;

@@ -5,9 +5,9 @@ import io.skep.apitypes.None;
 import io.skep.apitypes.json.JsonName;
 
 /**
- * Stop, start and run. The first three <a href="../guides/deploy.md#stop-and-restart">change a service's state</a>, and
- * return without waiting for its tasks. They respond with 409 during a safe update. In {@code GET /services}, a stopped
- * service has {@code "Stopped": true}, 0 {@code DesiredTasks} and an unchanged spec.
+ * Stop, start and run. All but the last <a href="../guides/deploy.md#stop-and-restart">change a service's state</a>,
+ * and return without waiting for its tasks. They respond with 409 during a safe update. In {@code GET /services}, a
+ * stopped service has {@code "Stopped": true}, 0 {@code DesiredTasks} and an unchanged spec.
  */
 public final class ServiceRoutes {
     /** Stops a service. */
@@ -18,6 +18,15 @@ public final class ServiceRoutes {
 
     /** Replaces a service's tasks. */
     public static final ApiRoute<StateQuery, None, ChangedService> RESTART = stateChange("restart");
+
+    /**
+     * Stops a service, removes its tasks, and frees its ports and routes. It then has {@code "Down": true} too.
+     * Starting it fails while another service has one of them. It needs feature level 7.
+     */
+    public static final ApiRoute<StateQuery, None, ChangedService> DOWN = stateChange("down");
+
+    /** Stops a service; one that is down takes its ports and routes again. It needs feature level 7. */
+    public static final ApiRoute<StateQuery, None, ChangedService> CREATE = stateChange("create");
 
     /**
      * Creates a one-off task that lasts as long as the connection. See <a

@@ -1,6 +1,7 @@
 package io.skep.apitypes.stack;
 
 import io.skep.apitypes.json.OmitEmpty;
+import io.skep.apitypes.service.RunState;
 import io.skep.common.JsonView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +36,10 @@ public record DeploymentRequest(
      *
      * @param spec Docker's service spec
      * @param registryAuth credentials as in {@code X-Registry-Auth}; if empty, the service keeps its own
+     * @param state the state that it gets together with the spec, from feature level 7; if omitted, it keeps its own
      */
-    public record Service(JsonView spec, String registryAuth) {
+    public record Service(
+            JsonView spec, String registryAuth, @Nullable RunState state) {
         /** Omits the secrets. */
         @Override
         public String toString() {

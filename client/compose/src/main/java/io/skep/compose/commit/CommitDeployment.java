@@ -91,7 +91,7 @@ final class CommitDeployment {
         try {
             // A commit that leaves this stack alone must not fail because a service happens to be down.
             deployer.deploy(
-                    plan,
+                    plan.keepingStates(),
                     new StackDeployer.Submission(request.safe(), request.toString(), request.id()),
                     waiting(request.safe() && !changed));
         } catch (DeployFailedException e) {

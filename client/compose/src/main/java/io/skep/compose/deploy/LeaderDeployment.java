@@ -51,9 +51,11 @@ public final class LeaderDeployment {
     StackDeployment submit(Submission submission, @Nullable ObjectIds objectIds) throws IOException {
         boolean plain = !submission.safe();
         DeploymentRequest request = new DeploymentRequest(
-                plan.changedServices().stream()
-                        .map(step ->
-                                new DeploymentRequest.Service(new JsonView(objects.spec(step)), step.registryAuth()))
+                plan.submittedServices().stream()
+                        .map(step -> new DeploymentRequest.Service(
+                                new JsonView(objects.spec(step)),
+                                step.registryAuth(),
+                                step.changesState() ? step.state() : null))
                         .toList(),
                 plan.removals().stream().map(StackChange::name).toList(),
                 waiting.timeoutSeconds(),

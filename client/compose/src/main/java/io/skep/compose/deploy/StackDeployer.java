@@ -96,6 +96,7 @@ public final class StackDeployer {
     public void deploy(StackPlan plan, Submission submission, Waiting waiting)
             throws IOException, InterruptedException {
         ClusterFeatures features = api.features();
+        PlannedStates.requireSupported(plan, features);
         if (features.level() < LEADER_LEVEL) {
             legacy.deploy(plan, submission, waiting);
             return;
@@ -104,6 +105,7 @@ public final class StackDeployer {
         objects.store();
         LeaderDeployment deployment = new LeaderDeployment(api, plan, objects, waiting, progress);
         if (!plan.changesServices()) {
+            PlannedStates.apply(api, plan, progress);
             deployment.joinActive();
             objects.updateOtherStacks();
             deployment.awaitAllServices();

@@ -1,11 +1,13 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.service.RunState;
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The steps that bring a stack in line with its files. A manager has accepted them in a dry run.
@@ -45,8 +47,33 @@ public record StackPlan(
      *
      * @param id empty for a new service
      * @param spec complete but for the IDs of secrets and configs
+     * @param currentState down for a new service
+     * @param state the state after the deployment
      */
-    public record ServiceStep(String id, Map<String, Object> spec, String registryAuth, StackChange change) {
+    public record ServiceStep(
+            String id,
+            Map<String, Object> spec,
+            String registryAuth,
+            StackChange change,
+            RunState currentState,
+            RunState state) {
+        /** By default, a service that is down starts, and a stopped one stays stopped. */
+        ServiceStep(
+                String id, Map<String, Object> spec, String registryAuth, StackChange change, RunState currentState) {
+            this(
+                    id,
+                    spec,
+                    registryAuth,
+                    change,
+                    currentState,
+                    currentState == RunState.DOWN ? RunState.RUNNING : currentState);
+        }
+
+        /** Returns whether storing the spec would leave the service in another state than the planned one. */
+        public boolean changesState() {
+            return state != (id.isEmpty() ? RunState.RUNNING : currentState);
+        }
+
         public String name() {
             return change.name();
         }
@@ -55,6 +82,32 @@ public record StackPlan(
         public boolean keepsFailedUpdate() {
             return new JsonView(spec).text("UpdateConfig", "FailureAction").matches("pause|continue");
         }
+    }
+
+    /** Returns the plan with the state that each service has afterwards. */
+    public StackPlan withStates(Function<ServiceStep, RunState> state) {
+        List<ServiceStep> steps = services.stream()
+                .map(step -> new ServiceStep(
+                        step.id(),
+                        step.spec(),
+                        step.registryAuth(),
+                        step.change(),
+                        step.currentState(),
+                        state.apply(step)))
+                .toList();
+        return new StackPlan(name, removals, networks, data, steps, uploads, leftData);
+    }
+
+    /** Returns the plan without starting or stopping any deployed service. */
+    public StackPlan keepingStates() {
+        return withStates(step -> step.id().isEmpty() ? RunState.RUNNING : step.currentState());
+    }
+
+    /** Returns the services whose spec or state changes. */
+    List<ServiceStep> submittedServices() {
+        return services.stream()
+                .filter(step -> step.change().action() != StackChange.Action.UNCHANGED || step.changesState())
+                .toList();
     }
 
     public List<String> serviceNames() {

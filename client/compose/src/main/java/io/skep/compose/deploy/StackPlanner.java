@@ -5,6 +5,7 @@ import static io.skep.compose.deploy.SpecEdits.TASK;
 import static java.util.Objects.requireNonNullElse;
 
 import io.skep.apitypes.cluster.ClusterRoutes;
+import io.skep.apitypes.service.RunState;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackCheckResult;
 import io.skep.apitypes.stack.StackRoutes;
@@ -307,7 +308,7 @@ public final class StackPlanner {
         fields.add(new Field("Image", "", new JsonView(candidate.spec()).text(TASK, CONTAINER, "Image")));
         fields.addAll(files.changes(candidate.service().spec(), JsonView.EMPTY));
         StackChange change = new StackChange("service", candidate.service().name(), Action.CREATE, fields, List.of());
-        return new ServiceStep("", candidate.spec(), candidate.registryAuth(), change);
+        return new ServiceStep("", candidate.spec(), candidate.registryAuth(), change, RunState.DOWN);
     }
 
     private static boolean isPassiveLabel(Field field) {
@@ -379,6 +380,11 @@ public final class StackPlanner {
             fields.add(new Field("Job", "", "runs again"));
         }
         StackChange change = new StackChange("service", candidate.service().name(), action, fields, restarted);
-        return new ServiceStep(candidate.deployed().text("ID"), spec, candidate.registryAuth(), change);
+        return new ServiceStep(
+                candidate.deployed().text("ID"),
+                spec,
+                candidate.registryAuth(),
+                change,
+                RunState.of(current.service()));
     }
 }

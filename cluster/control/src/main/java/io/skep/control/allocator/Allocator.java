@@ -296,7 +296,7 @@ public final class Allocator implements Loop {
         ClusterState state = transaction.state();
         Service service = state.services().get(id);
         serviceFailures.remove(id);
-        if (service == null) {
+        if (service == null || service.getDown()) {
             return;
         }
         if (!isAllocated(service, state)) {

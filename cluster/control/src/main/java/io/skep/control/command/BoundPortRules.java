@@ -72,7 +72,7 @@ final class BoundPortRules {
             return;
         }
         for (Service other : state.services().values()) {
-            if (!other.getId().equals(serviceId)) {
+            if (!other.getId().equals(serviceId) && !other.getDown()) {
                 checkConflicts(own, other);
             }
         }
@@ -137,8 +137,9 @@ final class BoundPortRules {
     /** Rejects a registry port that a service has bound. */
     static void checkRegistryPort(ClusterState state, int number) {
         for (Service service : state.services().values()) {
-            if (BoundPorts.of(service.getSpec().getTask()).stream()
-                    .anyMatch(port -> !port.getUdp() && port.getPublishedPort() == number)) {
+            if (!service.getDown()
+                    && BoundPorts.of(service.getSpec().getTask()).stream()
+                            .anyMatch(port -> !port.getUdp() && port.getPublishedPort() == number)) {
                 throw new CommandException(
                         Code.FAILED_PRECONDITION,
                         "port " + number + " is already published by service "

@@ -22,6 +22,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.CAConfig;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Cluster;
@@ -158,8 +159,7 @@ public final class FeatureGate {
                 of(state.cluster(), command.getUpdateCluster().getSpec().getCaConfig());
             case UPDATE_BACKUPS -> of(command.getUpdateBackups());
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
-            case CHANGE_SERVICE_STATE ->
-                new Feature("stopping, starting or restarting a service", FeatureLevel.OBSERVED_APPS);
+            case CHANGE_SERVICE_STATE -> of(command.getChangeServiceState());
             case CHANGE_ONE_OFF_TASK -> new Feature("skep run", FeatureLevel.OBSERVED_APPS);
             case CHANGE_ACTIVITY ->
                 command.getChangeActivity().hasBegin()
@@ -259,7 +259,18 @@ public final class FeatureGate {
         return change.hasDisable() ? null : new Feature("a backup repository", FeatureLevel.VOLUMES);
     }
 
+    private static Feature of(ChangeServiceState change) {
+        return switch (change.getAction()) {
+            case START, STOP, RESTART, UNRECOGNIZED ->
+                new Feature("stopping, starting or restarting a service", FeatureLevel.OBSERVED_APPS);
+            case DOWN, CREATE -> new Feature("a service that is down", FeatureLevel.DATA_ACTIVITIES);
+        };
+    }
+
     private static Feature of(ChangeStackUpdate change) {
+        if (change.getStart().getStatesCount() > 0) {
+            return new Feature("a deployment that starts or stops services", FeatureLevel.DATA_ACTIVITIES);
+        }
         if (change.hasDeleteCopy()) {
             return new Feature("deleting the copy of a safe update", FeatureLevel.OBSERVED_APPS);
         } else if (change.getRollBack().hasTo() || change.getRollBack().getSpecsOnly()) {

@@ -91,8 +91,9 @@ final class ServiceCommands {
             updated = rolledBack(state, service, now);
             NetworkModeValidation.check(state, updated.getSpec());
             FixedAddresses.check(state, updated.getSpec());
-            checkPorts(state, service.getId(), updated.getSpec().getEndpoint());
-            BoundPortRules.check(state, service.getId(), updated.getSpec());
+            if (!service.getDown()) {
+                checkPorts(state, service.getId(), updated.getSpec());
+            }
             checkReferences(state, updated.getSpec());
             String missing = Lookups.missingReference(state, updated.getSpec());
             if (missing != null) {
@@ -199,8 +200,9 @@ final class ServiceCommands {
         ServiceSpec resolved = withNetworkIds(state, HostOptionResolver.resolved(spec, current));
         NetworkModeValidation.check(state, resolved);
         FixedAddresses.check(state, resolved);
-        checkPorts(state, serviceId, resolved.getEndpoint());
-        BoundPortRules.check(state, serviceId, resolved);
+        if (current == null || !current.getDown()) {
+            checkPorts(state, serviceId, resolved);
+        }
         if (Lookups.hasIngressPorts(resolved.getEndpoint()) && Lookups.ingress(state) == null) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION, "service needs ingress network, but no ingress network is present");
@@ -258,7 +260,18 @@ final class ServiceCommands {
         return resolved;
     }
 
-    private static void checkPorts(ClusterState state, String serviceId, EndpointSpec wanted) {
+    /** Rejects a service whose ports or routes were taken while it was down. */
+    static void checkClaims(ClusterState state, Service service) {
+        checkPorts(state, service.getId(), service.getSpec());
+        ProxyResolver.checkConflicts(state, service);
+    }
+
+    private static void checkPorts(ClusterState state, String serviceId, ServiceSpec spec) {
+        checkEndpointPorts(state, serviceId, spec.getEndpoint());
+        BoundPortRules.check(state, serviceId, spec);
+    }
+
+    private static void checkEndpointPorts(ClusterState state, String serviceId, EndpointSpec wanted) {
         List<PortConfig> fixed = wanted.getPortsList().stream()
                 .filter(port -> port.getPublishedPort() != 0)
                 .toList();
@@ -277,7 +290,7 @@ final class ServiceCommands {
                             + " with \"skep registry up --port PORT\"");
         }
         for (Service other : state.services().values()) {
-            if (other.getId().equals(serviceId)) {
+            if (other.getId().equals(serviceId) || other.getDown()) {
                 continue;
             }
             List<PortConfig> taken = other.hasEndpoint()

@@ -18,14 +18,18 @@ import io.skep.wire.Task;
 import java.time.Instant;
 import java.util.List;
 
-/** Handles the command that stops, starts or restarts a service. The orchestrators then change its tasks. */
+/**
+ * Handles the command that stops, starts, restarts or takes down a service. The orchestrators then change its tasks.
+ */
 final class ServiceStateCommands {
     private ServiceStateCommands() {}
 
     static CommandResult change(Transaction transaction, Instant now, ChangeServiceState request) {
         Service service = Lookups.require(transaction.state(), Kind.SERVICE, request.getServiceId());
         Service changed = switch (request.getAction()) {
-            case STOP -> ImageVolumeTargets.remembered(transaction.state(), service, stopped(service, now));
+            case STOP -> stopped(transaction.state(), service, service.getDown(), now);
+            case DOWN -> stopped(transaction.state(), service, true, now);
+            case CREATE -> stopped(transaction.state(), service, false, now);
             case START -> started(transaction.state(), service, now);
             case RESTART -> service.getStopped() ? started(transaction.state(), service, now) : restarted(service, now);
             case UNRECOGNIZED -> throw Lookups.invalidArgument();
@@ -33,28 +37,35 @@ final class ServiceStateCommands {
         if (changed.equals(service)) {
             return CommandResults.of(service);
         }
+        if (service.getDown() && !changed.getDown()) {
+            ServiceCommands.checkClaims(transaction.state(), changed);
+        }
         if (request.hasGracePeriod()) {
             setGracePeriod(transaction, request);
         }
         return CommandResults.of(transaction.put(Kind.SERVICE, changed));
     }
 
-    private static Service stopped(Service service, Instant now) {
-        Service.Builder stopped = service.toBuilder().setStopped(true);
+    private static Service stopped(ClusterState state, Service service, boolean down, Instant now) {
+        Service.Builder stopped = service.toBuilder().setStopped(true).setDown(down);
         if (JobRuns.inProgress(service.getSchedule()) != null) {
             JobRuns.finish(stopped, JobRun.State.REPLACED, "", now);
         }
-        return stopped.build();
+        if (down) {
+            stopped.clearEndpoint();
+        }
+        return ImageVolumeTargets.remembered(state, service, stopped.build());
     }
 
     private static Service started(ClusterState state, Service service, Instant now) {
         if (!service.getStopped()) {
             return service;
         }
-        Service.Builder started = service.toBuilder().clearStopped().setStartedAt(ProtoTimes.timestamp(now));
+        Service.Builder started =
+                service.toBuilder().clearStopped().clearDown().setStartedAt(ProtoTimes.timestamp(now));
         if (TaskStates.isJob(service)
                 && !service.hasSchedule()
-                && RunProgress.of(state, service).state() != JobRun.State.SUCCEEDED) {
+                && (service.getDown() || RunProgress.of(state, service).state() != JobRun.State.SUCCEEDED)) {
             JobRuns.start(started, null, now);
         }
         return started.build();

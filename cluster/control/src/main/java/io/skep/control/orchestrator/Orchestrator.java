@@ -193,8 +193,8 @@ abstract class Orchestrator implements Loop {
     }
 
     /**
-     * Shuts down the tasks of a stopped service, which stay as its history; returns false if the transaction filled up
-     * first.
+     * Shuts down the tasks of a stopped service, which stay as its history unless it is down; returns false if the
+     * transaction filled up first.
      */
     private static boolean stop(Transaction transaction, Service service) {
         if (service.hasUpdateStatus()) {
@@ -205,7 +205,9 @@ abstract class Orchestrator implements Loop {
             if (transaction.isFull()) {
                 return false;
             }
-            if (!TaskStates.isJob(service) || task.getStatus().getState() != TaskState.COMPLETE) {
+            if (service.getDown()) {
+                TaskStates.raiseDesiredState(transaction, task, TaskState.REMOVE);
+            } else if (!TaskStates.isJob(service) || task.getStatus().getState() != TaskState.COMPLETE) {
                 TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
             }
         }

@@ -130,7 +130,7 @@ final class ExternalRoutes {
         String host = rule.getHosts(0);
         String owner = host.equals(RouteTable.settings(state).getDashboardHost()) ? "the dashboard" : null;
         for (Service service : state.services().values()) {
-            if (ProxyRules.has(service.getSpec().getProxy(), host, rule.getPath())) {
+            if (!service.getDown() && ProxyRules.has(service.getSpec().getProxy(), host, rule.getPath())) {
                 owner = "service " + DisplayFormat.serviceName(service);
             }
         }

@@ -231,7 +231,7 @@ public final class ProxyCommands {
                     + " is already in use by an external route; choose another name for the dashboard");
         }
         for (Service service : state.services().values()) {
-            if (ProxyRules.hosts(service.getSpec()).contains(host)) {
+            if (!service.getDown() && ProxyRules.hosts(service.getSpec()).contains(host)) {
                 throw invalid("the name " + host + " is already in use by service " + DisplayFormat.serviceName(service)
                         + "; choose another name for the dashboard");
             }

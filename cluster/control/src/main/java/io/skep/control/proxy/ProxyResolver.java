@@ -187,13 +187,16 @@ public final class ProxyResolver {
                     "port '" + port + "' is already in use by the HTTPS proxy; give the service a name with the label "
                             + SkepLabel.PROXY_HOST.key() + " instead, or publish another port");
         }
-        if (service.getSpec().hasProxy()) {
+        if (service.getSpec().hasProxy() && !service.getDown()) {
             checkNames(RouteTable.of(state), service.getId(), service.getSpec());
         }
     }
 
     /** Returns a port of the proxy that a service publishes, or 0. */
     public static int publishedProxyPort(ProxySettings settings, Service service) {
+        if (service.getDown()) {
+            return 0;
+        }
         ServiceSpec spec = service.getSpec();
         List<ProxyRule> onHost = spec.getProxy().getHostPort() == 0 ? List.of() : ProxyRules.of(spec);
         return Stream.concat(

@@ -102,6 +102,9 @@ public final class RouteTable {
     }
 
     void addRoutesOf(Service service) {
+        if (service.getDown()) {
+            return;
+        }
         ServiceSpec spec = service.getSpec();
         for (ProxyRule rule : ProxyRules.of(spec)) {
             add(

@@ -18,6 +18,7 @@ import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.JobStatus;
@@ -79,7 +80,7 @@ final class StackSpecs {
         Service current = transaction.state().services().get(event.id());
         if (after == null) {
             transaction.remove(event.kind(), event.id());
-        } else if (after instanceof Service service && current != null && current.hasEndpoint()) {
+        } else if (after instanceof Service service && !service.getDown() && current != null && current.hasEndpoint()) {
             transaction.put(
                     Kind.SERVICE,
                     service.toBuilder().setEndpoint(current.getEndpoint()).build());
@@ -122,12 +123,31 @@ final class StackSpecs {
     private void deploy(Transaction scratch, Instant now, StackUpdate update, ServiceSpec spec, Set<String> pending) {
         Transaction released = new Transaction(scratch.state(), now);
         if (MovingNames.release(released, spec, pending).isEmpty()) {
-            commands.execute(scratch, now, deployment(scratch.state(), update, spec));
+            store(scratch, now, update, spec);
             return;
         }
         Transaction deployed = new Transaction(released.state(), now);
-        commands.execute(deployed, now, deployment(deployed.state(), update, spec));
+        store(deployed, now, update, spec);
         deployed.events().forEach(event -> copy(event, scratch));
+    }
+
+    /** The state changes together with the spec, so that the earlier version of a stopped service never starts. */
+    private void store(Transaction scratch, Instant now, StackUpdate update, ServiceSpec spec) {
+        commands.execute(scratch, now, deployment(scratch.state(), update, spec));
+        String name = spec.getAnnotations().getName();
+        ChangeServiceState.Action action = update.getRequest().getStatesMap().get(name);
+        if (action != null) {
+            String id = Objects.requireNonNull(scratch.state().services().byName(name))
+                    .getId();
+            commands.execute(
+                    scratch,
+                    now,
+                    asCaller(update)
+                            .setChangeServiceState(ChangeServiceState.newBuilder()
+                                    .setServiceId(id)
+                                    .setAction(action))
+                            .build());
+        }
     }
 
     /** Anticipates the allocator, so that a later service can take a port that this one gives up. */
@@ -244,6 +264,7 @@ final class StackSpecs {
                         .setId(ids.nextId())
                         .setRepeats(previous.getRepeats())
                         .setStopped(previous.getStopped())
+                        .setDown(previous.getDown())
                 : current.toBuilder();
         service.setSpec(previous.getSpec())
                 .setSpecVersion(Version.newBuilder().setIndex(state.version()))

@@ -147,7 +147,8 @@ public final class UpdateRecords {
                             .setSpec(service.getSpec())
                             .setOrdered(service.getOrdered())
                             .setRepeats(service.getRepeats())
-                            .setStopped(service.getStopped());
+                            .setStopped(service.getStopped())
+                            .setDown(service.getDown());
                     return (service.hasSchedule() ? kept.setSchedule(ScheduleStatus.getDefaultInstance()) : kept)
                             .build();
                 })

@@ -72,6 +72,7 @@ final class LanDnsNames {
             ServiceSpec spec = service.getSpec();
             List<String> own = labelNames(spec);
             if (service.getPendingDelete()
+                    || service.getDown()
                     || (own.isEmpty() && spec.getEndpoint().getPortsCount() == 0)) {
                 continue;
             }

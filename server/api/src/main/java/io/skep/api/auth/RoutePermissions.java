@@ -109,6 +109,8 @@ public final class RoutePermissions {
                 "POST /skep/services/{id}/start",
                 "POST /skep/services/{id}/stop",
                 "POST /skep/services/{id}/restart",
+                "POST /skep/services/{id}/down",
+                "POST /skep/services/{id}/create",
                 "POST /skep/jobs/{id}/run",
                 "POST /skep/updates/check",
                 "POST /skep/updates/{id}/run",

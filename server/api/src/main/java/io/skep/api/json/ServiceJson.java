@@ -62,6 +62,9 @@ public final class ServiceJson {
         if (service.getStopped()) {
             out.flag("Stopped", true);
         }
+        if (service.getDown()) {
+            out.flag("Down", true);
+        }
         if (progress != null) {
             out.object("ServiceStatus", status -> {
                 status.unsigned("RunningTasks", progress.running());

@@ -69,6 +69,8 @@ public final class ServiceEndpoints {
         router.add(ServiceRoutes.START, call -> changeState(call, ChangeServiceState.Action.START));
         router.add(ServiceRoutes.STOP, call -> changeState(call, ChangeServiceState.Action.STOP));
         router.add(ServiceRoutes.RESTART, call -> changeState(call, ChangeServiceState.Action.RESTART));
+        router.add(ServiceRoutes.DOWN, call -> changeState(call, ChangeServiceState.Action.DOWN));
+        router.add(ServiceRoutes.CREATE, call -> changeState(call, ChangeServiceState.Action.CREATE));
     }
 
     private Reply list(Call call) {

@@ -14,6 +14,7 @@ import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.StackCopies;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.apitypes.None;
+import io.skep.apitypes.service.RunState;
 import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.apitypes.stack.DeploymentHistory;
 import io.skep.apitypes.stack.DeploymentRequest;
@@ -31,6 +32,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.ChangeStackUpdate.RollBack;
 import io.skep.wire.Command;
@@ -157,6 +159,9 @@ public final class StackUpdateEndpoints {
                     state.services().byName(spec.getAnnotations().getName()), Service.getDefaultInstance());
             resolve(state, spec, current, service.registryAuth());
             request.addServices(spec);
+            if (service.state() != null) {
+                request.putStates(spec.getAnnotations().getName(), action(service.state()));
+            }
             survey = merged(
                     survey, surveyor.forService(current.getId(), spec.build()).survey());
         }
@@ -167,6 +172,15 @@ public final class StackUpdateEndpoints {
                                 change(call, command.setVolumeSurvey(complete)).setStart(request))
                         .getId(),
                 0);
+    }
+
+    private static ChangeServiceState.Action action(RunState state) {
+        return switch (state) {
+            case RUNNING -> ChangeServiceState.Action.START;
+            case STOPPED -> ChangeServiceState.Action.CREATE;
+            case DOWN -> ChangeServiceState.Action.DOWN;
+            case UNKNOWN -> throw new ApiException(400, "invalid value for State: expected running, stopped or down");
+        };
     }
 
     /** As in a service update, networks may be named, and a service keeps its credentials unless it gets new ones. */

@@ -36,5 +36,14 @@ public final class StackRoutes {
             .takes(DirectoryBuildRequest.class)
             .returnsLines(BuildOutputLine.class, "application/json");
 
+    /**
+     * Looks up the images that {@code skep compose up} uses. For each tag, that is the image that the stack has
+     * deployed, unless the tag has been pulled or built on a manager since.
+     */
+    public static final ApiRoute<None, KeptImages.Request, KeptImages> KEPT_IMAGES = ApiRoute.of(
+                    "POST", "/skep/stacks/{name}/images/lookup")
+            .takes(KeptImages.Request.class)
+            .returns(KeptImages.class);
+
     private StackRoutes() {}
 }

@@ -1,13 +1,17 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.stack.KeptImages;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.ReferenceGrammar;
 import io.skep.compose.spec.ImagePlatforms;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** A service's image and its supported platforms. Without platforms, any node is eligible. */
 public record ServiceImage(String reference, List<Map<String, String>> platforms) {
@@ -32,8 +36,37 @@ public record ServiceImage(String reference, List<Map<String, String>> platforms
                         .toList());
     }
 
+    /** Returns the image that a service gets for a tag without a registry: a newly pulled or built one, or its own. */
+    public static Optional<ServiceImage> kept(StackApi api, String stack, String service, String image)
+            throws IOException {
+        return lookUp(api, stack, List.of(new KeptImages.Wanted(service, familiar(image)))).stream()
+                .filter(kept -> !kept.reference().isEmpty())
+                .map(ServiceImage::of)
+                .findFirst();
+    }
+
+    /** Returns nothing if the manager is too old to tell. */
+    static List<KeptImages.Image> lookUp(StackApi api, String stack, List<KeptImages.Wanted> services)
+            throws IOException {
+        try {
+            return api.call(StackRoutes.KEPT_IMAGES.at(stack).withBody(new KeptImages.Request(services)))
+                    .images();
+        } catch (ApiStatusException e) {
+            if (StackApi.isUnsupported(e)) {
+                return List.of();
+            }
+            throw e;
+        }
+    }
+
+    static ServiceImage of(KeptImages.Image kept) {
+        return new ServiceImage(
+                kept.reference(),
+                kept.platforms().stream().map(ImagePlatforms::of).distinct().toList());
+    }
+
     /** Returns a reference as Docker writes it into a spec: with a tag, and without the defaults of Docker Hub. */
-    static String familiar(String image) {
+    public static String familiar(String image) {
         ReferenceGrammar.Parts parts = ReferenceGrammar.split(image);
         String domain = parts.domain()
                 .filter(name -> !name.matches("(index\\.)?docker\\.io"))

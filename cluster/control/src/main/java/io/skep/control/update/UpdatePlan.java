@@ -9,13 +9,9 @@ import io.skep.control.isolation.IsolationCheck;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
-import io.skep.control.model.Constraint;
-import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
-import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.model.TaskStates;
 import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.control.volume.AutomaticUpdates;
@@ -23,25 +19,19 @@ import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.ContainerSpec;
 import io.skep.wire.Node;
-import io.skep.wire.Placement;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
-import io.skep.wire.Task;
 import io.skep.wire.UpdateStatus.UpdateState;
 import io.skep.wire.VolumeClaim;
-import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -49,9 +39,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides whether an update protects data or rolls, and what each node has to do for it. */
 final class UpdatePlan {
-    /** Bounds the nodes that pull an image without running its service yet. */
-    private static final int SPARE_NODES_MAX = 16;
-
     private static final int OBSTACLES_MAX = 5;
 
     private final ClusterState before;
@@ -220,64 +207,7 @@ final class UpdatePlan {
                     .addVolumes(VolumeRecords.newClaim(volume, List.of()))
                     .setCopy(update.getUndoes().isEmpty() ? Copy.NONE : Copy.COMPLETE);
         }
-        for (Service service : services) {
-            Service current = before.services().get(service.getId());
-            if (current == null || !image(current).equals(image(service))) {
-                addPulls(service, work);
-            }
-        }
+        new ImagePulls(before, services, update).addTo(work, protectsData());
         return byNode.values().stream().map(NodeWork.Builder::build).toList();
-    }
-
-    /** The service's present nodes must get the image. A stopped stack may restart on any other, so those try too. */
-    private void addPulls(Service service, Function<String, NodeWork.Builder> work) {
-        List<String> eligible = eligibleNodes(service);
-        Set<String> present = before.tasksOfService(service.getId()).stream()
-                .filter(TaskStates::isDesired)
-                .map(Task::getNodeId)
-                .filter(eligible::contains)
-                .collect(Collectors.toCollection(TreeSet::new));
-        if (protectsData() && present.isEmpty() && !eligible.isEmpty()) {
-            present.add(eligible.getFirst());
-        }
-        present.forEach(id -> work.apply(id).setOptional(false));
-        Stream.concat(present.stream(), eligible.stream().limit(protectsData() ? SPARE_NODES_MAX : 0))
-                .map(work)
-                .forEach(node -> {
-                    if (!node.getImagesList().contains(image(service))) {
-                        node.addImages(image(service));
-                    }
-                });
-    }
-
-    private List<String> eligibleNodes(Service service) {
-        Placement placement = service.getSpec().getTask().getPlacement();
-        List<Constraint> constraints = Constraints.of(placement);
-        List<String> owners = WritableData.mounts(before, service).stream()
-                .map(mount -> before.volumes().get(mount.name()))
-                .filter(Objects::nonNull)
-                .filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED)
-                .map(VolumeRecord::getNodeId)
-                .filter(id -> !id.isEmpty())
-                .toList();
-        return before.nodes().values().stream()
-                .filter(node -> canTakePart(node)
-                        && Nodes.isAvailable(node)
-                        && Constraints.match(constraints, node)
-                        && PlatformMatcher.match(
-                                placement.getPlatformsList(),
-                                node.getDescription().getPlatform())
-                        && (owners.isEmpty() || owners.contains(node.getId())))
-                .map(Node::getId)
-                .sorted()
-                .toList();
-    }
-
-    private static VolumeOperation.Pull.Image image(Service service) {
-        ContainerSpec container = service.getSpec().getTask().getContainer();
-        return VolumeOperation.Pull.Image.newBuilder()
-                .setReference(container.getImage())
-                .setRegistryAuth(container.getPullOptions().getRegistryAuth())
-                .build();
     }
 }

@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param detached with {@code Plain}: no client follows it, so a rollback sends a notification
  * @param keepFailed with {@code Plain}: never roll back
  * @param keepFailedServices with {@code Plain}: the services whose failure causes no rollback
+ * @param copyIfCheap with {@code Plain}, from feature level 7: before a new image starts, copy the data that is cheap
+ *     to copy; implies {@code KeepFailed}
+ * @param copyBeforeImage with {@code CopyIfCheap} and no services: only take the copy, because a one-off task is about
+ *     to run this image
  */
 public record DeploymentRequest(
         List<Service> services,
@@ -30,7 +34,9 @@ public record DeploymentRequest(
         @OmitEmpty boolean plain,
         @OmitEmpty boolean detached,
         @OmitEmpty boolean keepFailed,
-        @OmitEmpty List<String> keepFailedServices) {
+        @OmitEmpty List<String> keepFailedServices,
+        @OmitEmpty boolean copyIfCheap,
+        @OmitEmpty String copyBeforeImage) {
     /**
      * A service to create or update.
      *

@@ -68,7 +68,9 @@ public final class LeaderDeployment {
                 plan.changedServices().stream()
                         .filter(step -> plain && step.keepsFailedUpdate())
                         .map(ServiceStep::name)
-                        .toList());
+                        .toList(),
+                submission.copyIfCheap(),
+                "");
         return api.call(DeploymentRoutes.START.at(plan.name()).withBody(request));
     }
 
@@ -95,7 +97,7 @@ public final class LeaderDeployment {
     void joinActive() throws IOException, InterruptedException {
         String id = waiter.report(plan.serviceNames()).deployment();
         StackDeployment update = id.isEmpty() ? null : api.call(DeploymentRoutes.INSPECT.at(id));
-        if (update == null || !update.plain() || !update.isIn(Phase.STARTING, Phase.REVERTING)) {
+        if (update == null || !update.plain() || update.finished() || update.isIn(Phase.RESTARTING)) {
             return;
         }
         if (update.pending().stream().anyMatch(plan.serviceNames()::contains)) {

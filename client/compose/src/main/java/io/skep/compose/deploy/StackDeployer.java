@@ -42,8 +42,20 @@ public final class StackDeployer {
      * @param safe whether to copy the data first
      * @param origin completes "the update to"; may be empty
      * @param key identifies the deployment for {@link #resume}; may be empty
+     * @param copyIfCheap see {@link #forCompose}
      */
-    public record Submission(boolean safe, String origin, String key) {}
+    public record Submission(boolean safe, String origin, String key, boolean copyIfCheap) {
+        public Submission(boolean safe, String origin, String key) {
+            this(safe, origin, key, false);
+        }
+
+        /**
+         * A plain deployment that copies the data before a new image starts if that is cheap, and stays if it fails.
+         */
+        public static Submission forCompose() {
+            return new Submission(false, "", "", true);
+        }
+    }
 
     private final StackApi api;
     private final LegacyEngine legacy;

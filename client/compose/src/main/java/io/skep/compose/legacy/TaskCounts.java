@@ -81,7 +81,15 @@ final class TaskCounts implements ServiceWaiter.Source {
         }
         if (forgiven) {
             entries.replaceAll(entry -> new ServiceState(
-                    entry.name(), entry.status(), entry.problem(), null, false, entry.blocked(), entry.failedTask()));
+                    entry.name(),
+                    entry.status(),
+                    entry.problem(),
+                    null,
+                    false,
+                    entry.blocked(),
+                    entry.failedTask(),
+                    entry.started(),
+                    entry.ready()));
         }
         return new DeploymentProgress("", "", entries);
     }
@@ -142,7 +150,9 @@ final class TaskCounts implements ServiceWaiter.Source {
                 null,
                 gaveUp || (up.size() < wanted && crashes >= FAILURES_MAX * (wanted - up.size())),
                 obstacle.startsWith("waiting for"),
-                last.text("ID"));
+                last.text("ID"),
+                healthy,
+                healthy);
     }
 
     private boolean isStable(DeployedService service, JsonView task) {

@@ -465,7 +465,7 @@ final class ManagedTask {
 
     /** Reports what has changed about a running task. Its timestamp stays, because that tells since when it runs. */
     private void refreshStatus() {
-        if (controller != null && status.getState() == TaskState.RUNNING) {
+        if (controller != null && isAtLeast(TaskState.STARTING) && !isTerminal()) {
             TaskStatus.Builder next = status.toBuilder();
             controller.populateStatus(next);
             statusUnsaved |= !status.equals(next.build());

@@ -36,6 +36,8 @@ public final class StackProgress {
      * @param failed whether waiting is pointless
      * @param blocked whether its tasks wait for another service
      * @param failedTaskId empty if no task has failed
+     * @param started see {@link StartProgress#hasStarted}
+     * @param ready see {@link StartProgress#isReady}
      */
     public record Entry(
             String name,
@@ -44,7 +46,9 @@ public final class StackProgress {
             @Nullable ProblemCode problemCode,
             boolean failed,
             boolean blocked,
-            String failedTaskId) {}
+            String failedTaskId,
+            boolean started,
+            boolean ready) {}
 
     private StackProgress() {}
 
@@ -67,6 +71,7 @@ public final class StackProgress {
                         || !update.getServicesList().contains(DisplayFormat.serviceName(service)))
                 .toList();
         StackHealth health = new StackHealth(state, update.build(), now, since, _ -> true);
+        StartProgress start = new StartProgress(state, health);
         StackHealth.Problem worst = health.problem(shown);
         String failed = worst != null
                         && worst.fatal()
@@ -87,7 +92,9 @@ public final class StackProgress {
                             tasks.stream()
                                     .anyMatch(task ->
                                             task.getHeld() && !error(task).isEmpty()),
-                            problem == null ? "" : problem.taskId());
+                            problem == null ? "" : problem.taskId(),
+                            start.hasStarted(service),
+                            start.isReady(service));
                 })
                 .toList();
     }

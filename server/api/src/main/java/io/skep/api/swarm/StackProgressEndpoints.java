@@ -58,7 +58,9 @@ public final class StackProgressEndpoints {
                                 entry.problemCode(),
                                 entry.failed(),
                                 entry.blocked(),
-                                entry.failedTaskId()))
+                                entry.failedTaskId(),
+                                entry.started(),
+                                entry.ready()))
                         .toList());
     }
 

@@ -135,6 +135,8 @@ public final class StackUpdateEndpoints {
         StartStackUpdate.Builder request = StartStackUpdate.newBuilder()
                 .setOrigin(in.origin())
                 .setKey(in.key())
+                .setCopyIfCheap(in.copyIfCheap())
+                .setCopyBeforeImage(in.copyBeforeImage())
                 .addAllRemoveServices(in.removeServices());
         request.getTimeoutBuilder().setSeconds(in.timeoutSeconds());
         if (in.plain()) {

@@ -92,7 +92,12 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
                 name.startsWith(TASKS) && task.isServiceName(own.getNetworkId(), name.substring(TASKS.length()));
         boolean bindable = service && task.bindable() && isOnlyReplica(own, name);
         if (!bindable && (!(service || tasks) || isServing(own))) {
-            return lookUp(own, name);
+            List<InetAddress> announced = lookUp(own, name);
+            return announced.isEmpty() && task.isComposeName(own.getNetworkId(), client.containerName(), name)
+                    ? SandboxEndpoints.addresses(own).stream()
+                            .map(Subnet::address)
+                            .toList()
+                    : announced;
         }
         Set<InetAddress> found = new LinkedHashSet<>();
         SandboxEndpoints.addresses(own).forEach(address -> found.add(Subnet.address(address)));
@@ -145,6 +150,7 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
         Stream<String> names = settings.getDnsNamesList().stream();
         return networks.taskNames(live.containerName())
                 .map(task -> task.isAlias(endpoint.getNetworkId(), name)
+                        || task.isComposeName(endpoint.getNetworkId(), live.containerName(), name)
                         || names.filter(each -> !settings.getAliasesList().contains(each))
                                 .anyMatch(name::equalsIgnoreCase))
                 .orElseGet(() -> names.anyMatch(name::equalsIgnoreCase));

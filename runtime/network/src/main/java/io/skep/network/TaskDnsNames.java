@@ -1,5 +1,6 @@
 package io.skep.network;
 
+import io.skep.common.ComposeNames;
 import java.util.Map;
 import java.util.Set;
 
@@ -21,6 +22,11 @@ public record TaskDnsNames(
     /** Whether a name is the service's name or one of its aliases on a network. */
     boolean isServiceName(String networkId, String name) {
         return aliases.containsKey(networkId) && (service.equalsIgnoreCase(name) || isAlias(networkId, name));
+    }
+
+    boolean isComposeName(String networkId, String taskName, String name) {
+        return ComposeNames.inDns(taskName, service, aliases.getOrDefault(networkId, Set.of())).stream()
+                .anyMatch(name::equalsIgnoreCase);
     }
 
     boolean isAlias(String networkId, String name) {

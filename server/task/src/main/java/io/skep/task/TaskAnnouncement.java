@@ -36,7 +36,11 @@ final class TaskAnnouncement {
         boolean ingress = attachment.getNetwork().getSpec().getIngress();
         return new EndpointAnnouncement(
                 TaskTemplates.name(task),
-                names,
+                // A one-off task has no service that its aliases could name.
+                task.hasOneOff()
+                        ? Stream.concat(names.stream(), attachment.getAliasesList().stream())
+                                .collect(Collectors.toSet())
+                        : names,
                 task.hasOneOff() ? "" : task.getServiceAnnotations().getName(),
                 task.getServiceId(),
                 fixedAliases(task, attachment),

@@ -6,6 +6,7 @@ import io.avaje.json.mapper.JsonMapper;
 import io.skep.common.CdiNames;
 import io.skep.common.EngineException;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.model.BoundPorts;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.CreateContainer;
@@ -17,7 +18,6 @@ import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;
 import io.skep.engine.record.Mount;
 import io.skep.engine.record.NetworkingConfig;
-import io.skep.engine.record.PortBinding;
 import io.skep.engine.record.PortBindings;
 import io.skep.engine.record.Resources;
 import io.skep.engine.record.StringList;
@@ -105,6 +105,9 @@ record TaskContainer(String name, CreateContainer create) {
         for (PortConfig port : hostPorts(task)) {
             config.addExposedPorts(containerPort(port));
         }
+        task.getOneOff()
+                .getBoundPortsList()
+                .forEach(port -> config.addExposedPorts(containerPort(BoundPorts.portConfig(port))));
         if (spec.hasHealthcheck()) {
             config.setHealthcheck(HealthConfig.newBuilder()
                     .addAllTest(spec.getHealthcheck().getTestList())
@@ -191,24 +194,25 @@ record TaskContainer(String name, CreateContainer create) {
         for (io.skep.wire.Mount mount : spec.getMountsList()) {
             host.addMounts(mount(mount, templates));
         }
-        for (PortConfig port : hostPorts(task)) {
-            PortBindings.Builder bindings =
-                    host.getPortBindingsOrDefault(containerPort(port), PortBindings.getDefaultInstance()).toBuilder();
-            host.putPortBindings(
-                    containerPort(port),
-                    bindings.addBindings(PortBinding.newBuilder()
-                                    .setHostPort(
-                                            port.getPublishedPort() == 0
-                                                    ? ""
-                                                    : Integer.toString(port.getPublishedPort())))
-                            .build());
-        }
+        hostPorts(task).forEach(port -> bind(host, "", port));
+        task.getOneOff()
+                .getBoundPortsList()
+                .forEach(port -> bind(host, port.getAddress(), BoundPorts.portConfig(port)));
         if (task.hasLogDriver()) {
             host.setLogConfig(LogConfig.newBuilder()
                     .setType(task.getLogDriver().getName())
                     .putAllConfig(task.getLogDriver().getOptionsMap()));
         }
         return host.build();
+    }
+
+    private static void bind(HostConfig.Builder host, String address, PortConfig port) {
+        PortBindings.Builder bindings =
+                host.getPortBindingsOrDefault(containerPort(port), PortBindings.getDefaultInstance()).toBuilder();
+        bindings.addBindingsBuilder()
+                .setHostIp(address)
+                .setHostPort(port.getPublishedPort() == 0 ? "" : Integer.toString(port.getPublishedPort()));
+        host.putPortBindings(containerPort(port), bindings.build());
     }
 
     private static void addHostOptions(HostConfig.Builder host, HostOptions options) {

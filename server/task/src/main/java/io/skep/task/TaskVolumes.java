@@ -4,9 +4,11 @@ import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeClaims;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.EngineException;
+import io.skep.common.MountLabels;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeGeneration;
@@ -21,6 +23,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +47,25 @@ final class TaskVolumes {
                     Volume volume = find(name);
                     return volume == null ? Map.of() : volume.getLabelsMap();
                 });
+    }
+
+    /**
+     * Creates a task's container. A one-off task, such as a database's client, gets read-only mounts where it would be
+     * a second writer. Only the created container tells that, with the settings of its image.
+     */
+    Container createContainer(Task task, CreateContainer request, Function<CreateContainer, Container> create)
+            throws InterruptedException {
+        Container container = create.apply(request);
+        Set<String> occupied = task.hasOneOff() ? writers.occupied(container.record()) : Set.of();
+        if (occupied.isEmpty()) {
+            return container;
+        }
+        containers.get().ensureRemoved(container);
+        CreateContainer.Builder reader = request.toBuilder();
+        reader.getHostConfigBuilder().getMountsBuilderList().stream()
+                .filter(mount -> occupied.contains(MountLabels.normalized(mount.getTarget())))
+                .forEach(mount -> mount.setReadOnly(true));
+        return create.apply(reader.build());
     }
 
     /** See {@link WriterAdmission#admit}. */

@@ -2,6 +2,7 @@ package io.skep.task;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.common.MountLabels;
 import io.skep.common.VolumeWriters;
 import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.VolumeUsers;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,14 +71,26 @@ final class WriterAdmission {
         return () -> leave(container);
     }
 
-    /** Returns the other containers that run or are starting. */
+    /** Returns the mount points at which a container would be a second writer. */
+    Set<String> occupied(ContainerRecord container) {
+        List<ContainerRecord> others = others(container);
+        return written(container).stream()
+                .filter(mount -> others.stream().anyMatch(other -> conflict(container, mount, other) != null))
+                .map(mount -> MountLabels.normalized(mount.getDestination()))
+                .collect(Collectors.toSet());
+    }
+
     private synchronized List<ContainerRecord> enter(ContainerRecord container) {
-        List<ContainerRecord> others = containers.get().stream()
+        starting.add(container.getId());
+        return others(container);
+    }
+
+    /** Returns the other containers that run or are starting. */
+    private synchronized List<ContainerRecord> others(ContainerRecord container) {
+        return containers.get().stream()
                 .filter(other -> !other.getId().equals(container.getId())
                         && (starting.contains(other.getId()) || VolumeUsers.isRunning(other)))
                 .toList();
-        starting.add(container.getId());
-        return others;
     }
 
     private synchronized void leave(ContainerRecord container) {

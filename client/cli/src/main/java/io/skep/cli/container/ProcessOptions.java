@@ -88,7 +88,8 @@ final class ProcessOptions {
                 consoleSize(withTerminal),
                 false,
                 entrypoint,
-                taskId);
+                taskId,
+                null);
     }
 
     private static List<String> words(List<String> command) {

@@ -313,7 +313,11 @@ public final class StackPlanner {
 
     private static boolean isPassiveLabel(Field field) {
         return Stream.concat(
-                        Stream.of(SkepLabel.ALIASES, SkepLabel.NEAR, SkepLabel.NEAR_CONSTRAINTS)
+                        Stream.of(
+                                        SkepLabel.ALIASES,
+                                        SkepLabel.CONTAINER_NAME,
+                                        SkepLabel.NEAR,
+                                        SkepLabel.NEAR_CONSTRAINTS)
                                 .map(SkepLabel::key),
                         MountLabels.ALL.stream())
                 .anyMatch(label -> field.path().equals("Labels." + label));
@@ -338,6 +342,12 @@ public final class StackPlanner {
         }
         // Any update reruns a job, so defer changes to these labels until its next run.
         if (current.isJob() && !current.isScheduled() && fields.stream().allMatch(StackPlanner::isPassiveLabel)) {
+            fields.clear();
+        }
+        // Earlier releases did not set this label, and what they have deployed stays up to date.
+        if (fields.stream()
+                .allMatch(field ->
+                        field.before().isEmpty() && field.path().equals("Labels." + SkepLabel.CONTAINER_NAME.key()))) {
             fields.clear();
         }
         boolean replacesAll = false;

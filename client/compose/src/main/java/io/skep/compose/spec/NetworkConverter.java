@@ -125,6 +125,11 @@ final class NetworkConverter {
         if (scope.deployed().upgraded() && (attached || named) && !names.isEmpty()) {
             labels.put(SkepLabel.ALIASES.key(), String.join(",", names));
         }
+        if (scope.deployed().upgraded() && service.get("container_name").isSet()) {
+            labels.put(
+                    SkepLabel.CONTAINER_NAME.key(),
+                    service.get("container_name").text());
+        }
         return labels;
     }
 

@@ -12,6 +12,7 @@ import io.skep.wire.AccessRule.Role;
 import io.skep.wire.ActivityLease;
 import io.skep.wire.Annotations;
 import io.skep.wire.ChangeActivity;
+import io.skep.wire.ChangeOneOffTask;
 import io.skep.wire.Command;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.RegistryImage;
@@ -114,7 +115,7 @@ public final class CommandPolicy {
                         config -> config.getSpec().getAnnotations());
             case CHANGE_STACK_UPDATE -> StackUpdatePolicy.denial(state, rights, command.getChangeStackUpdate());
             case UPDATE_IMAGE_WATCHES -> imageUpdates(command.getUpdateImageWatches());
-            case CHANGE_ONE_OFF_TASK -> run(command.getChangeOneOffTask().getServiceId());
+            case CHANGE_ONE_OFF_TASK -> oneOff(command.getChangeOneOffTask());
             case CHANGE_ACTIVITY -> activity(command.getChangeActivity());
             case ROTATE_DATA -> rotate(command.getRotateData());
             case UPDATE_FOLLOWED_STACKS -> {
@@ -258,6 +259,17 @@ public final class CommandPolicy {
         return outside != null || service == null
                 ? outside
                 : deniedSpec("service", spec.getAnnotations(), limits.denial(spec, service));
+    }
+
+    /** A command with its own spec also needs the right to deploy that. */
+    private @Nullable Denial oneOff(ChangeOneOffTask change) {
+        Denial denial = run(change.getServiceId());
+        return denial != null || !change.getCreate().hasVariant()
+                ? denial
+                : update(UpdateServiceRequest.newBuilder()
+                        .setServiceId(change.getServiceId())
+                        .setSpec(change.getCreate().getVariant().getSpec())
+                        .build());
     }
 
     /** An operator may run, stop and start the services that it could deploy. */

@@ -62,7 +62,7 @@ public final class CommandHandler {
         networks = new NetworkCommands(ids);
         cluster = new ClusterCommands(ids, networks);
         data = new SecretConfigCommands(ids);
-        oneOffs = new OneOffCommands(ids);
+        oneOffs = new OneOffCommands(ids, ServiceCommands::checkedVariant);
         rotations = new RotationCommands(ids);
         certificates = new CertificateCommands(ids);
         volumes = new VolumeCommands(ids);

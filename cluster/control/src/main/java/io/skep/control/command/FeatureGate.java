@@ -160,7 +160,10 @@ public final class FeatureGate {
             case UPDATE_BACKUPS -> of(command.getUpdateBackups());
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
             case CHANGE_SERVICE_STATE -> of(command.getChangeServiceState());
-            case CHANGE_ONE_OFF_TASK -> new Feature("skep run", FeatureLevel.OBSERVED_APPS);
+            case CHANGE_ONE_OFF_TASK ->
+                command.getChangeOneOffTask().getCreate().hasVariant()
+                        ? new Feature("running a command with another spec", FeatureLevel.DATA_ACTIVITIES)
+                        : new Feature("skep run", FeatureLevel.OBSERVED_APPS);
             case CHANGE_ACTIVITY ->
                 command.getChangeActivity().hasBegin()
                         ? new Feature("registering an operation on data", FeatureLevel.DATA_ACTIVITIES)

@@ -174,6 +174,13 @@ final class ServiceCommands {
                 .build();
     }
 
+    /** Validates and resolves a spec that only a one-off task of the service gets. */
+    static ServiceSpec checkedVariant(ClusterState state, Instant now, Service service, ServiceSpec given) {
+        ServiceSpec spec = ShippedRevisions.assign(state, now, checked(state, service.getId(), given));
+        checkReferences(state, spec);
+        return spec;
+    }
+
     /** Removes the service. {@code RemovedServiceCleaner} then marks its tasks for removal. */
     CommandResult remove(Transaction transaction, RemoveServiceRequest request) {
         Service service = Lookups.require(transaction.state(), Kind.SERVICE, request.getServiceId());

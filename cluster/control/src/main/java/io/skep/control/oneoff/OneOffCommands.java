@@ -1,5 +1,6 @@
 package io.skep.control.oneoff;
 
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
@@ -14,6 +15,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
+import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -24,9 +26,11 @@ import io.skep.wire.Annotations;
 import io.skep.wire.ChangeOneOffTask;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Driver;
+import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.OneOff;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.TaskState;
@@ -50,8 +54,16 @@ public final class OneOffCommands {
     private static final int PER_SERVICE_MAX = 32;
 
     private final IdSource ids;
+    private final SpecCheck specs;
 
-    public OneOffCommands(IdSource ids) {
+    /** Validates a spec as for an update of the service, and resolves its references. */
+    @FunctionalInterface
+    public interface SpecCheck {
+        ServiceSpec resolved(ClusterState state, Instant now, Service service, ServiceSpec spec);
+    }
+
+    public OneOffCommands(IdSource ids, SpecCheck specs) {
+        this.specs = specs;
         this.ids = ids;
     }
 
@@ -60,9 +72,10 @@ public final class OneOffCommands {
         switch (request.getChangeCase()) {
             case CREATE -> {
                 Service service = Lookups.require(state, Kind.SERVICE, request.getServiceId());
-                return CommandResults.ofId(transaction
-                        .put(Kind.TASK, create(state, now, service, request.getCreate()))
-                        .getId());
+                Task task = create(state, now, service, request.getCreate());
+                OneOffVariant.namesakes(state, task)
+                        .forEach(old -> TaskStates.raiseDesiredState(transaction, old, TaskState.REMOVE));
+                return CommandResults.ofId(transaction.put(Kind.TASK, task).getId());
             }
             case START ->
                 TaskStates.raiseDesiredState(
@@ -91,7 +104,13 @@ public final class OneOffCommands {
         return task;
     }
 
-    private Task create(ClusterState state, Instant now, Service service, ChangeOneOffTask.Create request) {
+    private Task create(ClusterState state, Instant now, Service deployed, ChangeOneOffTask.Create request) {
+        Service service = request.hasVariant()
+                ? deployed.toBuilder()
+                        .setSpec(specs.resolved(
+                                state, now, deployed, request.getVariant().getSpec()))
+                        .build()
+                : deployed;
         admit(state, service);
         Activity run = request(state, service);
         new Activities(state).require(run);
@@ -114,7 +133,11 @@ public final class OneOffCommands {
                         .setState(TaskState.NEW)
                         .setTimestamp(ProtoTimes.timestamp(now))
                         .setMessage("created"));
-        String nodeId = nodeId(state, task.build(), replica);
+        if (request.hasVariant()) {
+            OneOffVariant.apply(state, deployed, service.getSpec(), request.getVariant(), task);
+        }
+        yieldToWriters(state, task);
+        String nodeId = nodeId(state, deployed, task.build(), replica);
         Node node = state.nodes().get(nodeId);
         if (node != null && !NodeCapabilities.isSkep(node)) {
             throw refusal(
@@ -128,6 +151,34 @@ public final class OneOffCommands {
             task.getSpecBuilder().getPlacementBuilder().addConstraints("node.id==" + nodeId);
         }
         return task.build();
+    }
+
+    /**
+     * Mounts read-only the volumes whose one writer is running, so that a command such as a database's client can
+     * start. The node does the same for the databases that only it recognizes.
+     */
+    private static void yieldToWriters(ClusterState state, Task.Builder task) {
+        Task whole = task.build();
+        for (Mount.Builder mount : task.getSpecBuilder().getContainerBuilder().getMountsBuilderList()) {
+            Task.Builder alone = whole.toBuilder();
+            alone.getSpecBuilder().getContainerBuilder().clearMounts().addMounts(mount.build());
+            VolumeObstacle obstacle = VolumePlacement.of(state, alone.build()).obstacle();
+            if (obstacle != null
+                    && obstacle.reason() == WaitingReason.OTHER_WRITER
+                    && !mount.getSource().isEmpty()) {
+                mount.setReadonly(true);
+            }
+        }
+    }
+
+    /** Removes a service's detached tasks, which have no client to do so. */
+    public static void removeDetached(Transaction transaction, String serviceId) {
+        for (Task task : List.copyOf(transaction.state().oneOffTasks())) {
+            if (task.getOneOff().getDetached()
+                    && task.getOneOff().getServiceId().equals(serviceId)) {
+                TaskStates.raiseDesiredState(transaction, task, TaskState.REMOVE);
+            }
+        }
     }
 
     /** Returns the activity of a command that is about to run for a service. */
@@ -148,7 +199,9 @@ public final class OneOffCommands {
         }
 
         long count = state.tasks().values().stream()
-                .filter(task -> task.getOneOff().getServiceId().equals(service.getId()) && TaskStates.isDesired(task))
+                .filter(task -> task.getOneOff().getServiceId().equals(service.getId())
+                        && TaskStates.isDesired(task)
+                        && !TaskStates.isTerminal(task))
                 .count();
         if (count >= PER_SERVICE_MAX) {
             throw refusal(
@@ -177,10 +230,14 @@ public final class OneOffCommands {
     /**
      * Returns the node with the replica's data, or an empty string. On another, the command would find empty volumes.
      */
-    private static String nodeId(ClusterState state, Task task, @Nullable Task replica) {
+    private static String nodeId(ClusterState state, Service deployed, Task task, @Nullable Task replica) {
         VolumePlacement volumes = VolumePlacement.of(state, task);
+        List<String> sources = deployed.getSpec().getTask().getContainer().getMountsList().stream()
+                .map(Mount::getSource)
+                .toList();
         long mounts = task.getSpec().getContainer().getMountsList().stream()
                 .filter(mount -> !(MountData.of(mount) instanceof MountData.InMemory))
+                .filter(mount -> sources.contains(mount.getSource()))
                 .count();
         return replica != null
                         && volumes.ownerId().isEmpty()
@@ -203,7 +260,7 @@ public final class OneOffCommands {
                                 + ", which has no task to join; start that service first"));
     }
 
-    private static CommandException refusal(Service service, String reason) {
+    static CommandException refusal(Service service, String reason) {
         return new CommandException(
                 Code.FAILED_PRECONDITION,
                 "cannot run a command for service " + DisplayFormat.serviceName(service) + ": " + reason);

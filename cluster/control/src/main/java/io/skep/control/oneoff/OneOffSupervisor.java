@@ -24,10 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes the one-off tasks whose client has not renewed them for {@link #LEASE}, and stops those that must not go on.
- * A new leader restarts all leases.
+ * A detached task needs no renewals while it runs. A new leader restarts all leases.
  */
 public final class OneOffSupervisor implements Loop {
     public static final Duration LEASE = Duration.ofMinutes(1);
+
+    private static final Duration KEPT = Duration.ofDays(1);
 
     private final Set<String> renewed = new TreeSet<>();
     private final Map<String, Instant> deadlines = new TreeMap<>();
@@ -78,15 +80,31 @@ public final class OneOffSupervisor implements Loop {
         for (var leases = deadlines.entrySet().iterator(); leases.hasNext() && !transaction.isFull(); ) {
             Map.Entry<String, Instant> lease = leases.next();
             Task task = transaction.state().tasks().get(lease.getKey());
+            if (task != null && !now.isBefore(lease.getValue()) && outlastsClient(task, now)) {
+                lease.setValue(now.plus(LEASE));
+            }
             if (task == null) {
                 leases.remove();
-            } else if (!now.isBefore(lease.getValue())) {
+            } else if (!now.isBefore(lease.getValue()) || isOrphan(transaction.state(), task)) {
                 TaskStates.raiseDesiredState(transaction, task, TaskState.REMOVE);
                 leases.remove();
             } else if (stopReason(transaction.state(), task) != null) {
                 TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
             }
         }
+    }
+
+    private static boolean isOrphan(ClusterState state, Task task) {
+        return task.getOneOff().getDetached()
+                && state.services().get(task.getOneOff().getServiceId()) == null;
+    }
+
+    private static boolean outlastsClient(Task task, Instant now) {
+        return task.getOneOff().getDetached()
+                && task.getDesiredState() == TaskState.RUNNING
+                && (!TaskStates.isTerminal(task)
+                        || (task.getOneOff().getKept()
+                                && now.isBefore(TaskStates.statusTime(task).plus(KEPT))));
     }
 
     @Override

@@ -17,6 +17,8 @@ public enum TaskFeature {
     SWAP_LIMITS("--memory-swap and --memory-swappiness", FeatureLevel.ACCESS_AND_REGISTRY, 29),
     SHIPPED_FILES("files from the project directory", SkepLabel.FILES.level(), TaskFeature.NO_DOCKER),
     ONE_OFF("the commands of skep run", FeatureLevel.OBSERVED_APPS, TaskFeature.NO_DOCKER),
+    ONE_OFF_SERVER(
+            "the names and bound ports of skep compose run", FeatureLevel.DATA_ACTIVITIES, TaskFeature.NO_DOCKER),
     PROXY("routes of the HTTPS proxy", FeatureLevel.APPLICATIONS, 17),
     PROXY_BESIDE_PORTS("proxy routes beside other published ports", FeatureLevel.APPLICATIONS, TaskFeature.NO_DOCKER),
     PROXY_PORTS("proxy routes to several ports", FeatureLevel.OBSERVED_APPS, 17),
@@ -44,6 +46,10 @@ public enum TaskFeature {
         }
         if (task.hasOneOff()) {
             features.add(ONE_OFF);
+            if (task.getOneOff().getBoundPortsCount() > 0
+                    || spec.getNetworksList().stream().anyMatch(network -> network.getAliasesCount() > 0)) {
+                features.add(ONE_OFF_SERVER);
+            }
         }
         if (HostOptionSupport.shipsFiles(spec)) {
             features.add(SHIPPED_FILES);

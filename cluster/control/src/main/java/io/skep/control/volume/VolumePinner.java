@@ -56,6 +56,9 @@ public final class VolumePinner implements Loop {
         final Set<String> servicesToCheck = new LinkedHashSet<>();
         boolean checkAll;
 
+        /** The new one-off tasks that may be the first to use a volume. */
+        final List<Task> variants = new ArrayList<>();
+
         /**
          * The services whose spec has changed. Only they change existing records, so that a new leader changes none.
          */
@@ -105,7 +108,9 @@ public final class VolumePinner implements Loop {
         if (event.kind() == Kind.SERVICE) {
             observeService((Service) event.before(), (Service) event.after());
         } else if (event.after() instanceof Task task) {
-            if (event.before() == null && mayNeedRecord(state, task)) {
+            if (event.before() == null && task.getOneOff().getOwnSpec()) {
+                turn.variants.add(task);
+            } else if (event.before() == null && mayNeedRecord(state, task)) {
                 turn.servicesToCheck.add(task.getServiceId());
             }
         } else if (event.before() instanceof Cluster before && event.after() instanceof Cluster after) {
@@ -162,7 +167,35 @@ public final class VolumePinner implements Loop {
                 }
             }
         }
+        turn.variants.forEach(task -> checkVariant(transaction, now, task));
         turn = new Turn(index);
+    }
+
+    /** Pins only the stack's own volumes, because removing the stack's data would delete any other too. */
+    private void checkVariant(Transaction transaction, Instant now, Task task) {
+        Service service = transaction.state().services().get(task.getOneOff().getServiceId());
+        if (service == null) {
+            return;
+        }
+        Service.Builder variant = service.toBuilder();
+        variant.getSpecBuilder()
+                .setAnnotations(task.getServiceAnnotations())
+                .getTaskBuilder()
+                .getContainerBuilder()
+                .clearMounts()
+                .addAllMounts(task.getSpec().getContainer().getMountsList().stream()
+                        .filter(mount -> mount.getSource().isEmpty()
+                                ? service.getSpec()
+                                        .getTask()
+                                        .getContainer()
+                                        .getMountsList()
+                                        .contains(mount)
+                                : stackOf(service)
+                                        .equals(mount.getVolumeOptions()
+                                                .getLabelsMap()
+                                                .get(STACK_LABEL)))
+                        .toList());
+        check(transaction, now, variant.build());
     }
 
     private void check(Transaction transaction, Instant now, Service service) {

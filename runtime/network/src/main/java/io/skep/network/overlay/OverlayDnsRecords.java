@@ -1,5 +1,6 @@
 package io.skep.network.overlay;
 
+import io.skep.common.ComposeNames;
 import io.skep.common.Subnet;
 import io.skep.gossip.wire.EndpointRecord;
 import java.net.InetAddress;
@@ -23,6 +24,9 @@ final class OverlayDnsRecords {
     private final Map<String, Set<InetAddress>> addresses = new HashMap<>();
     private final Map<InetAddress, String> names = new HashMap<>();
 
+    /** Names such as shop-web-1, which yield to the announced ones. */
+    private final Map<String, Set<InetAddress>> derived = new HashMap<>();
+
     OverlayDnsRecords(OverlayNetwork network, Collection<EndpointRecord> records) {
         for (EndpointRecord record : records) {
             if (address(record.getEndpointIp()).isEmpty() || record.getName().isEmpty()) {
@@ -44,6 +48,11 @@ final class OverlayDnsRecords {
                 List<InetAddress> service = virtual.isEmpty() ? task : virtual;
                 addService(record.getServiceName(), task, service);
                 record.getAliasesList().forEach(each -> addService(each, task, service));
+                for (String name :
+                        ComposeNames.inDns(record.getName(), record.getServiceName(), record.getAliasesList())) {
+                    derived.computeIfAbsent(name.toLowerCase(Locale.ROOT), _ -> new LinkedHashSet<>())
+                            .addAll(task);
+                }
             }
         }
     }
@@ -99,7 +108,7 @@ final class OverlayDnsRecords {
 
     /** Resolves a lower-case name; empty if it is unknown. */
     List<InetAddress> addresses(String name) {
-        return List.copyOf(addresses.getOrDefault(name, Set.of()));
+        return List.copyOf(addresses.getOrDefault(name, derived.getOrDefault(name, Set.of())));
     }
 
     Set<String> all() {

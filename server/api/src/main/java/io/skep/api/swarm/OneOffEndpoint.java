@@ -9,6 +9,8 @@ import io.skep.api.http.JsonIn;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.api.json.ServiceJson;
+import io.skep.api.volume.VolumeSurveyor;
 import io.skep.apitypes.None;
 import io.skep.apitypes.service.OneOffReport;
 import io.skep.apitypes.service.OneOffRequest;
@@ -21,6 +23,10 @@ import io.skep.wire.ChangeOneOffTask;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import io.skep.wire.TaskState;
+import io.skep.wire.VolumeSurvey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -28,6 +34,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,8 +50,10 @@ public final class OneOffEndpoint {
     private static final long RENEWAL_NANOS_MIN = TimeUnit.SECONDS.toNanos(5);
 
     private final ClusterProvider clusterProvider;
+    private final VolumeSurveyor surveyor;
 
     public OneOffEndpoint(ClusterProvider clusterProvider) {
+        this.surveyor = new VolumeSurveyor(clusterProvider);
         this.clusterProvider = clusterProvider;
     }
 
@@ -56,11 +65,19 @@ public final class OneOffEndpoint {
         ClusterState state = clusterProvider.cluster().read();
         Service service = ObjectLookup.find(state, Kind.SERVICE, call.path("id"));
         String serviceId = service.getId();
+        ChangeOneOffTask.Create.Builder create = request(call);
+        Command.Builder command = Command.newBuilder();
+        if (create.hasVariant()) {
+            ServiceSpec.Builder spec = create.getVariantBuilder().getSpecBuilder();
+            VolumeSurveyor.Result volumes = surveyor.forService(serviceId, spec.build());
+            followCopies(spec, volumes.survey());
+            command = volumes.addTo(command);
+            service = service.toBuilder().setSpec(spec).build();
+        }
         String taskId = ActivityTurns.execute(
                         clusterProvider.cluster(),
                         OneOffCommands.request(state, service),
-                        Command.newBuilder()
-                                .setChangeOneOffTask(change(serviceId).setCreate(request(call))))
+                        command.setChangeOneOffTask(change(serviceId).setCreate(create)))
                 .getId();
         return new Reply.Hijacked(stream -> {
             CountDownLatch gone = new CountDownLatch(1);
@@ -69,12 +86,14 @@ public final class OneOffEndpoint {
                 Thread.ofVirtual().name("one-off-input").start(() -> obey(stream, serviceId, taskId, gone));
                 report(call, stream, taskId, gone);
             } finally {
-                attempt(change(serviceId).setRemove(taskId));
+                if (!isOnItsOwn(taskId)) {
+                    attempt(change(serviceId).setRemove(taskId));
+                }
             }
         });
     }
 
-    private static ChangeOneOffTask.Create request(TypedCall<None, OneOffRequest, OneOffReport> call) {
+    private static ChangeOneOffTask.Create.Builder request(TypedCall<None, OneOffRequest, OneOffReport> call) {
         JsonIn json = call.raw().json();
         // As for an exec process, one word need not be in an array.
         json.fields().computeIfPresent("Cmd", (_, command) -> command instanceof String ? List.of(command) : command);
@@ -89,7 +108,7 @@ public final class OneOffEndpoint {
         if (size.stream().anyMatch(each -> each < 0)) {
             throw new ApiException(400, "invalid ConsoleSize " + size + ": expected a height and a width of 0 or more");
         }
-        return ChangeOneOffTask.Create.newBuilder()
+        ChangeOneOffTask.Create.Builder create = ChangeOneOffTask.Create.newBuilder()
                 .setReplicaId(body.taskId())
                 .addAllEntrypoint(body.entrypoint())
                 .addAllCommand(body.cmd())
@@ -98,8 +117,49 @@ public final class OneOffEndpoint {
                 .setWorkingDir(body.workingDir())
                 .setTty(body.tty())
                 .setOpenStdin(body.attachStdin())
-                .addAllConsoleSize(size.size() == 2 ? size : List.of())
-                .build();
+                .addAllConsoleSize(size.size() == 2 ? size : List.of());
+        OneOffRequest.Variant variant = body.variant();
+        if (variant != null) {
+            ServiceSpec.Builder spec =
+                    ServiceJson.readSpec(
+                            JsonIn.of("Variant.Spec", variant.spec()),
+                            call.raw().version())
+                            .toBuilder();
+            if (!variant.registryAuth().isEmpty()) {
+                spec.getTaskBuilder()
+                        .getContainerBuilder()
+                        .getPullOptionsBuilder()
+                        .setRegistryAuth(variant.registryAuth());
+            }
+            create.getVariantBuilder()
+                    .setSpec(spec)
+                    .setName(variant.name())
+                    .setDetached(variant.detach())
+                    .setKept(variant.keep())
+                    .setUseAliases(variant.useAliases())
+                    .addAllLabelKeys(variant.labelKeys());
+        }
+        return create;
+    }
+
+    /** Sends the task to the node with a volume that has no record, as one from {@code docker volume create}. */
+    private static void followCopies(ServiceSpec.Builder spec, VolumeSurvey survey) {
+        survey.getCopiesList().stream()
+                .filter(copy -> !copy.getExempt())
+                .collect(Collectors.groupingBy(VolumeSurvey.Copy::getName))
+                .values()
+                .stream()
+                .filter(copies -> copies.size() == 1)
+                .forEach(copies -> spec.getTaskBuilder()
+                        .getPlacementBuilder()
+                        .addConstraints("node.id==" + copies.getFirst().getNodeId()));
+    }
+
+    private boolean isOnItsOwn(String taskId) {
+        Task task = clusterProvider.cluster().localState().tasks().get(taskId);
+        return task != null
+                && task.getOneOff().getDetached()
+                && task.getStatus().getStateValue() >= TaskState.RUNNING_VALUE;
     }
 
     private void obey(DuplexStream stream, String serviceId, String taskId, CountDownLatch gone) {

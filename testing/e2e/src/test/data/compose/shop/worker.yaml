@@ -1,0 +1,5 @@
+services:
+  worker:
+    image: ${IMAGES}/worker:${WORKER_TAG}
+    command: app serve worker
+    restart: unless-stopped

@@ -2,6 +2,7 @@ package io.skep.common;
 
 import io.skep.common.label.SkepLabel;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,10 @@ public final class MountLabels {
             SkepLabel.VOLUMES_COMMON.key(),
             SkepLabel.BINDS.key(),
             SkepLabel.BINDS_CREATE.key(),
-            SkepLabel.BINDS_NEAR.key());
+            SkepLabel.BINDS_NEAR.key(),
+            SkepLabel.PROJECT_DIRECTORY.key(),
+            SkepLabel.PROJECT_NODE.key(),
+            SkepLabel.PROJECT_MOUNTS.key());
 
     private static final Pattern SYSTEM_PATH = Pattern.compile("/|.*\\.(sock|socket)|/(bin|boot|dev|etc|lib(32|64)?"
             + "|proc|run|sbin|sys|usr(?!/local/)|var/(run|lock|lib/(docker|containerd|skep))|tmp/\\.X11-unix)(/.*)?");
@@ -51,6 +55,39 @@ public final class MountLabels {
         return Stream.of(labels.getOrDefault(label, "").split(",", -1))
                 .filter(entry -> !entry.isEmpty())
                 .toList();
+    }
+
+    /** Returns the project's directory if the mount at a target is one of its paths, and otherwise an empty string. */
+    public static String projectDirectory(Map<String, String> labels, String target) {
+        String directory = labels.getOrDefault(SkepLabel.PROJECT_DIRECTORY.key(), "");
+        return !directory.isEmpty()
+                        && entries(labels, SkepLabel.PROJECT_MOUNTS.key()).contains(normalized(target))
+                ? directory
+                : "";
+    }
+
+    /** Returns whether a normalized path is a directory or lies below it. */
+    public static boolean isWithin(String path, String directory) {
+        return !directory.isEmpty() && (directory.equals("/") || (path + "/").startsWith(directory + "/"));
+    }
+
+    /** Returns whether two normalized paths have files in common. */
+    public static boolean overlap(String one, String other) {
+        return isWithin(one, other) || isWithin(other, one);
+    }
+
+    /**
+     * Returns a normalized path as a Compose file in a directory names it, such as {@code ./data} or {@code ../films}.
+     */
+    public static String relative(String directory, String path) {
+        List<String> parts = new ArrayList<>();
+        String common = normalized(directory);
+        while (!isWithin(path, common)) {
+            parts.add("..");
+            common = normalized(common + "/..");
+        }
+        String below = path.equals(common) ? "" : normalized(path.substring(common.length()));
+        return (parts.isEmpty() ? "." : String.join("/", parts)) + below;
     }
 
     /** Returns whether a path belongs to the operating system, so that an empty directory cannot stand in for it. */

@@ -70,6 +70,7 @@ import io.skep.api.system.UnsupportedEndpoints;
 import io.skep.api.system.WhyEndpoints;
 import io.skep.api.usage.UsageHistoryEndpoints;
 import io.skep.api.volume.ClusterVolumeEndpoints;
+import io.skep.api.volume.ProjectNodeEndpoint;
 import io.skep.api.volume.VolumeFileEndpoints;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.apitypes.finding.Hint;
@@ -102,6 +103,7 @@ public final class Routes {
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
         Router router = of(engine, node, events, engineProvider, engineProvider, surveyor);
         new ClusterVolumeEndpoints(new ClusterProvider(node), surveyor, () -> true).addTo(router);
+        new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         addFilesAndHistory(
                 router,
                 engine,
@@ -148,6 +150,7 @@ public final class Routes {
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
         Router router = of(engine, seen, events, networks, engineProvider, surveyor);
         new ClusterVolumeEndpoints(new ClusterProvider(seen), surveyor, isAdministrator).addTo(router);
+        new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(seen)).addTo(router);
         addFilesAndHistory(router, engine, node, () -> CallerPermissions.of(node.access(), caller));
         new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
                 .addTo(router);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * and a move.
  *
  * <p>The same directory passes even if it has been emptied, as an inbox is. Another directory passes if it has files,
- * as a copy on a new disk does, or if there were none to lose. The bare mount point of a missing disk does not pass.
+ * as a copy on a new disk does, or if there were none to lose. The bare mount point of a missing disk does not pass. A
+ * task accepts that a project's path was removed, as the manuals of apps ask, unless the project is gone too.
  */
 final class HostPathCheck {
     private static final StorageProbe.ByPath<Found> READS = new StorageProbe.ByPath<>();
@@ -95,7 +96,8 @@ final class HostPathCheck {
                 && (found.names().isEmpty() || (kept > 0 && kept * 2 >= expected.getNameHashesCount()));
     }
 
-    private static @Nullable String missingFiles(HostPathState expected, Found found) {
+    private static @Nullable String missingFiles(HostPathState expected, Found found)
+            throws IOException, InterruptedException {
         boolean sameShare = expected.getMountPoint().isEmpty()
                 && expected.getShared()
                 && found.exists()
@@ -106,6 +108,13 @@ final class HostPathCheck {
                 || found.state().getHasFiles()
                 || found.isSameDirectory(expected)) {
             return null;
+        }
+        String project = expected.getProjectDirectory();
+        if (!project.isEmpty()) {
+            return read(project).state().getHasFiles()
+                    ? null
+                    : "had files, and is gone with its project " + project
+                            + "; if you have moved that, run \"skep compose up -d\" in its new directory";
         }
         return "had files, and " + (found.exists() ? "is now another, empty directory" : "is missing")
                 + "; check that its disk is mounted, put the files back";

@@ -26,6 +26,12 @@ public final class LocalVolumeCalls {
             .takesBytes("application/x-protobuf")
             .returnsBytes("application/x-protobuf");
 
+    /** Succeeds if the node is the client's host and has its directory, and otherwise responds with 404. */
+    public static final ApiRoute<ProjectNode.Query, None, None> PROJECT = ApiRoute.of(
+                    "POST", "/skep/local-volumes/project")
+            .withQuery(ProjectNode.Query.class)
+            .returnsNoBody(204);
+
     /** Receives the data of an import. */
     public static final ApiRoute<VolumeImportQuery, None, None> IMPORT = ApiRoute.of(
                     "POST", "/skep/local-volumes/{name}/import")

@@ -23,5 +23,11 @@ public final class StackDataRoutes {
             .withQuery(RemovedData.PathQuery.class)
             .returns(RemovedData.class);
 
+    /** Finds the node on which the client runs. Responds with 503 if a node with its host name cannot be asked. */
+    public static final ApiRoute<ProjectNode.Query, None, ProjectNode> PROJECT_NODE = ApiRoute.of(
+                    "GET", "/skep/data/project-node")
+            .withQuery(ProjectNode.Query.class)
+            .returns(ProjectNode.class);
+
     private StackDataRoutes() {}
 }

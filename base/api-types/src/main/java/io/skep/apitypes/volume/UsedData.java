@@ -29,6 +29,7 @@ public record UsedData(List<Mount> mounts) {
      * @param source the volume's name, or the host path
      * @param subpath the mounted directory of the volume
      * @param projectPath for the volume of a relative bind, the path in the project
+     * @param projectDirectory for a relative bind that is used in place, the project's directory
      * @param node the name of the node that has the data
      * @param nodeId that node's ID
      * @param status whether it is the mount's latest data
@@ -48,6 +49,7 @@ public record UsedData(List<Mount> mounts) {
             String source,
             @OmitEmpty String subpath,
             @OmitEmpty String projectPath,
+            @OmitEmpty String projectDirectory,
             String node,
             String nodeId,
             Status status,

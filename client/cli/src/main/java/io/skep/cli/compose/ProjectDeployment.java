@@ -3,6 +3,7 @@ package io.skep.cli.compose;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.stack.DockerProcess;
 import io.skep.cli.stack.StackOutput;
+import io.skep.compose.deploy.CommandSites;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.DockerLogins;
@@ -64,8 +65,14 @@ final class ProjectDeployment {
     StackModel model(Diagnostics diagnostics) throws IOException {
         ComposeProject project = session.project(services, diagnostics);
         DeployedStack deployed = StackPlanner.deployed(session.api(), project.name());
-        StackModel stack =
-                StackConverter.convert(project, new BindOptions(RelativeBinds.SHIP, Set.of()), deployed, diagnostics);
+        StackModel stack = StackConverter.convert(
+                project,
+                new BindOptions(
+                        RelativeBinds.SHIP,
+                        Set.of(),
+                        CommandSites.locate(session.api(), project, deployed, true, diagnostics)),
+                deployed,
+                diagnostics);
         return ServiceSelection.select(stack, services, dependencies);
     }
 

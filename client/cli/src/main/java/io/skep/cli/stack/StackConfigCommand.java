@@ -3,6 +3,7 @@ package io.skep.cli.stack;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.compose.file.ComposeProject;
+import io.skep.compose.spec.CommandSite;
 import io.skep.compose.spec.DeployedStack;
 import io.skep.http.JsonText;
 import java.io.IOException;
@@ -46,7 +47,7 @@ final class StackConfigCommand implements Callable<Integer> {
                 terminal.out().print(format.isJson() ? JsonText.compact(project.document()) + "\n" : project.toYaml());
                 terminal.out().flush();
             }
-            var _ = files.convert(project, DeployedStack.NONE, diagnostics);
+            var _ = files.convert(project, DeployedStack.NONE, CommandSite.ELSEWHERE, diagnostics);
             return 0;
         });
     }

@@ -1,5 +1,6 @@
 package io.skep.cli.stack;
 
+import io.skep.compose.deploy.CommandSites;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackPlanner;
@@ -14,6 +15,7 @@ import io.skep.compose.file.LocalProjectFiles;
 import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.file.ProjectPaths;
 import io.skep.compose.spec.BindOptions;
+import io.skep.compose.spec.CommandSite;
 import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.RelativeBinds;
 import io.skep.compose.spec.StackConverter;
@@ -194,16 +196,18 @@ public final class StackFileOptions {
             throws IOException {
         DeployedStack deployed = StackPlanner.deployed(api, project.name());
         ServiceSelection.checkName(api, project, deployed, diagnostics);
-        return ServiceSelection.narrow(convert(project, deployed, diagnostics), services, deployed, diagnostics);
+        CommandSite site = CommandSites.locate(api, project, deployed, false, diagnostics);
+        return ServiceSelection.narrow(convert(project, deployed, site, diagnostics), services, deployed, diagnostics);
     }
 
-    StackModel convert(ComposeProject project, DeployedStack deployed, Diagnostics diagnostics) throws IOException {
+    StackModel convert(ComposeProject project, DeployedStack deployed, CommandSite site, Diagnostics diagnostics)
+            throws IOException {
         if (!overwrite.isEmpty() && binds != RelativeBinds.SHIP) {
             throw new IOException("--overwrite applies to shipped files; remove --relative-binds");
         }
         Set<String> paths =
                 overwrite.stream().map(path -> ProjectPaths.resolve(".", path)).collect(Collectors.toSet());
-        return StackConverter.convert(project, new BindOptions(binds, paths), deployed, diagnostics);
+        return StackConverter.convert(project, new BindOptions(binds, paths, site), deployed, diagnostics);
     }
 
     /** Compose resolves the listed files against the working directory, also if the project's is another. */

@@ -2,13 +2,16 @@ package io.skep.compose.file;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -16,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The files of this computer. */
 public final class LocalProjectFiles implements ProjectFiles {
+    private static final long SMALL_BYTES_MAX = 64 << 20;
+    private static final int SMALL_FILES_MAX = 5000;
+
     private final Path directory;
 
     public LocalProjectFiles(Path directory) {
@@ -115,6 +121,21 @@ public final class LocalProjectFiles implements ProjectFiles {
     public boolean hasLocalFiles(String path) {
         Kind kind = kind(path);
         return kind.isFile() || kind == Kind.DIRECTORY;
+    }
+
+    @Override
+    public boolean isEasyToShip(String path) {
+        try (Stream<Path> tree = Files.walk(directory.resolve(path).toRealPath())) {
+            List<Path> entries = tree.limit(SMALL_FILES_MAX + 1).toList();
+            List<Path> regular = entries.stream()
+                    .filter(entry -> Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS))
+                    .toList();
+            return entries.size() <= SMALL_FILES_MAX
+                    && regular.stream().allMatch(Files::isReadable)
+                    && regular.stream().mapToLong(file -> size(file.toString())).sum() <= SMALL_BYTES_MAX;
+        } catch (IOException | UncheckedIOException | InvalidPathException e) {
+            return false;
+        }
     }
 
     @Override

@@ -49,6 +49,11 @@ public interface ProjectFiles {
         return false;
     }
 
+    /** Returns whether a file or directory is small and readable, as settings are. It opens no file. */
+    default boolean isEasyToShip(String path) {
+        return true;
+    }
+
     /** Returns the name of a file in messages. */
     String describe(String path);
 

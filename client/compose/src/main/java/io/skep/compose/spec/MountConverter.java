@@ -28,13 +28,15 @@ final class MountConverter {
     private final RelativeBinds binds;
     private final DataConverter data;
     private final ShippedMounts shipped;
+    private final InPlaceMounts inPlace;
     private final NavigableSet<String> relativeDirectories = new TreeSet<>();
     private final Map<String, Boolean> creatable = new HashMap<>();
 
-    MountConverter(StackScope scope, BindOptions options, DataConverter data) {
+    MountConverter(StackScope scope, BindOptions options, DataConverter data, InPlaceMounts inPlace) {
+        this.inPlace = inPlace;
         this.scope = scope;
         this.binds = options.mode();
-        this.shipped = new ShippedMounts(scope, options.overwrite());
+        this.shipped = new ShippedMounts(scope, options, inPlace);
         this.data = data;
         for (ComposeNode service : scope.project().services().values()) {
             for (ComposeNode mount : service.get("volumes").items()) {
@@ -113,6 +115,12 @@ final class MountConverter {
     }
 
     private void addBind(String key, ComposeNode mount, SpecFields spec, Mounts result) {
+        String onNode = inPlace.path(key, mount);
+        if (onNode != null) {
+            ComposeNode create = mount.get("bind").get("create_host_path");
+            result.mounts().add(hostPath(mount.get("bind"), onNode, !create.isPresent() || create.flag(), spec));
+            return;
+        }
         String path = mount.get("source").text();
         ProjectFiles.Kind kind = scope.project().files().kind(path);
         Form form = form(key, mount, kind);
@@ -199,8 +207,12 @@ final class MountConverter {
         if (!scope.deployed().upgraded() && !create.isPresent() && !MountLabels.isSystemPath(path)) {
             scope.diagnostics().note(source, "the path must exist on the task's node until all managers are upgraded");
         }
+        return hostPath(given, path, create.flag(), spec);
+    }
+
+    private static Map<String, Object> hostPath(ComposeNode given, String path, boolean create, SpecFields spec) {
         SpecFields options = new SpecFields().copy("Propagation", given.get("propagation"));
-        if (given.get("create_host_path").flag()) {
+        if (create) {
             options.put("CreateMountpoint", true);
         }
         switch (given.get("recursive").text()) {
@@ -213,7 +225,7 @@ final class MountConverter {
         boolean onlySelinux =
                 given.members().size() == 1 && given.get("selinux").isPresent();
         return spec.put("Source", path)
-                .objectIf(given.isPresent() && !onlySelinux, "BindOptions", options)
+                .objectIf(create || (given.isPresent() && !onlySelinux), "BindOptions", options)
                 .toMap();
     }
 

@@ -39,6 +39,7 @@ final class ShippedMounts {
 
     private final StackScope scope;
     private final Set<String> overwrite;
+    private final boolean forCompose;
     private final Set<String> deployedConfigs;
     private final Set<String> plainVolumes = new HashSet<>();
     private final Set<String> shippedVolumes = new HashSet<>();
@@ -47,9 +48,10 @@ final class ShippedMounts {
     private final Map<String, ComposeNode> rootOrigins = new HashMap<>();
     private final Map<String, Shipment> shipments = new LinkedHashMap<>();
 
-    ShippedMounts(StackScope scope, Set<String> overwrite) {
+    ShippedMounts(StackScope scope, BindOptions options, InPlaceMounts inPlace) {
         this.scope = scope;
-        this.overwrite = overwrite;
+        this.overwrite = options.overwrite();
+        this.forCompose = options.site().forCompose();
         deployedConfigs = scope.deployed()
                 .configs()
                 .map(config -> config.text("ConfigName"))
@@ -74,7 +76,10 @@ final class ShippedMounts {
             for (ComposeNode mount : service.get("volumes").items()) {
                 if (RelativeSources.isRelative(mount)) {
                     sources.add(source(mount));
-                    if (!mount.get("read_only").flag() && keptForm(key, mount) == null && !copiesPerTask(key, mount)) {
+                    if (!mount.get("read_only").flag()
+                            && inPlace.path(key, mount) == null
+                            && keptForm(key, mount) == null
+                            && !copiesPerTask(key, mount)) {
                         written.putIfAbsent(source(mount), mount.get("source"));
                         lastWritten.add(lastMount(key, mount).text("Source"));
                     }
@@ -231,7 +236,9 @@ final class ShippedMounts {
 
     private Shipment writable(String root) {
         ComposeNode origin = rootOrigins.getOrDefault(root, scope.project().root());
-        scope.noteNewObject(origin, name(root), root + " becomes the pinned volume " + name(root));
+        if (!forCompose) {
+            scope.noteNewObject(origin, name(root), root + " becomes the pinned volume " + name(root));
+        }
         return add(Kind.WRITABLE, root, origin);
     }
 

@@ -44,17 +44,19 @@ public final class StackConverter {
         ComposeDependencies dependencies = new ComposeDependencies(scope);
         NetworkConverter networks = new NetworkConverter(scope);
         DataConverter data = new DataConverter(scope);
-        MountConverter mounts = new MountConverter(scope, binds, data);
+        InPlaceMounts inPlace = new InPlaceMounts(scope, binds);
+        MountConverter mounts = new MountConverter(scope, binds, data, inPlace);
         ServiceConverter converter = new ServiceConverter(scope, dependencies, networks, data, mounts);
         List<StackModel.Service> services = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String key : dependencies.order()) {
-            StackModel.Service service = converter.convert(key);
+            StackModel.Service service = inPlace.labelled(converter.convert(key));
             if (!names.add(service.name())) {
                 diagnostics.error(service.origin(), "another service also gets the name " + service.name());
             }
             services.add(service);
         }
+        inPlace.report(mounts.shipments());
         StackModel model = new StackModel(
                 project.name(),
                 project.root().get("services"),

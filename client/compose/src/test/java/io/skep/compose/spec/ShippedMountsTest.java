@@ -135,6 +135,7 @@ class ShippedMountsTest {
                 source,
                 subpath,
                 "",
+                "",
                 "oak",
                 "id",
                 UsedData.Status.CURRENT,

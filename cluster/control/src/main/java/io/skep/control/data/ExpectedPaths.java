@@ -37,10 +37,8 @@ public final class ExpectedPaths {
                     .setTarget(MountLabels.normalized(mount.mount().getTarget()));
             HostPathState expected = checked ? expected(state, task, mount) : null;
             if (expected != null) {
-                path.setExpected(
-                        mount.followsMounts()
-                                ? expected.toBuilder().clearInnerMountPoint().build()
-                                : expected);
+                HostPathState.Builder wanted = expected.toBuilder().setProjectDirectory(mount.projectDirectory());
+                path.setExpected(mount.followsMounts() ? wanted.clearInnerMountPoint() : wanted);
             }
         }
         return watched.build();

@@ -1,6 +1,7 @@
 package io.skep.control.data;
 
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.common.MountLabels;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
@@ -55,6 +56,7 @@ final class HostPathCopies {
                 .or(() -> unreported(state, data, mount))
                 .orElse(null);
         if (!mount.single()
+                || !mount.projectDirectory().isEmpty()
                 || copy == null
                 || !copy.getState().getHasFiles()
                 || copy.getState().getTemporary()
@@ -201,7 +203,7 @@ final class HostPathCopies {
     /** Returns the records of the paths that a node has at or below one. Reads all records. */
     private static List<DataRecord> within(ClusterState state, String path, String nodeId) {
         return state.dataRecords().values().stream()
-                .filter(data -> HostPathMount.isWithin(data.getSource(), path)
+                .filter(data -> MountLabels.isWithin(data.getSource(), path)
                         && nodeIds(data).contains(nodeId))
                 .toList();
     }

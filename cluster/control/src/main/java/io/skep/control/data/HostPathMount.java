@@ -19,8 +19,9 @@ import java.util.List;
  *
  * @param service the name of the service
  * @param single whether the service has one task at a time; otherwise each node has its own data
+ * @param projectDirectory empty unless it is a path of a project that is used in place
  */
-record HostPathMount(String service, String path, Mount mount, boolean single) {
+record HostPathMount(String service, String path, Mount mount, boolean single, String projectDirectory) {
     private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     static List<HostPathMount> of(ClusterState state, Task task) {
@@ -52,7 +53,12 @@ record HostPathMount(String service, String path, Mount mount, boolean single) {
                     && host.belongsToApplication()
                     && !host.isDisposable(service.getAnnotations())
                     && !providesMounts(mount)) {
-                found.add(new HostPathMount(service.getAnnotations().getName(), host.path(), mount, single));
+                found.add(new HostPathMount(
+                        service.getAnnotations().getName(),
+                        host.path(),
+                        mount,
+                        single,
+                        MountLabels.projectDirectory(service.getAnnotations().getLabelsMap(), mount.getTarget())));
             }
         }
         return found;
@@ -80,10 +86,5 @@ record HostPathMount(String service, String path, Mount mount, boolean single) {
     boolean followsMounts() {
         Propagation propagation = mount.getBindOptions().getPropagation();
         return propagation == Propagation.SLAVE || propagation == Propagation.RSLAVE;
-    }
-
-    /** Returns whether a path is a directory or lies below it. The empty string contains nothing. */
-    static boolean isWithin(String path, String directory) {
-        return !directory.isEmpty() && (path + "/").startsWith(directory + "/");
     }
 }

@@ -2,6 +2,7 @@ package io.skep.control.data;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.volume.DataRecords;
@@ -32,7 +33,7 @@ record HostPathPlacement(ClusterState state, HostPathMount mount, DataRecord dat
             HostPathCopy copy = HostPathCopies.needed(state, task.getSpec(), mount);
             if (copy != null
                     && VolumePlacement.of(state, task).volumes().stream()
-                            .noneMatch(volume -> HostPathMount.isWithin(mount.path(), volume.getHostPath()))) {
+                            .noneMatch(volume -> MountLabels.isWithin(mount.path(), volume.getHostPath()))) {
                 rules.add(new HostPathPlacement(state, mount, HostPathCopies.record(state, mount.path()), copy));
             }
         }

@@ -10,6 +10,7 @@ import io.skep.control.scheduler.Scheduler;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.ProjectPlacement;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
@@ -42,7 +43,7 @@ final class VolumeExplainer {
     /** Returns why a task's volumes keep it pending, or null if they do not. */
     @Nullable
     Finding pending(Task task) {
-        VolumeObstacle byData = DataPlacement.mayApply(state, task)
+        VolumeObstacle byData = DataPlacement.mayApply(state, task) || ProjectPlacement.applies(state, task)
                 ? scheduler.bindObstacle(state, new NetworkGroups(state), task)
                 : null;
         if (byData != null) {

@@ -11,6 +11,7 @@ import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.NodeSelection;
+import io.skep.control.volume.ProjectPlacement;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
@@ -30,6 +31,28 @@ import org.jspecify.annotations.Nullable;
  * {@link TaskPlacement} applies them to a pending task, and {@link NodeFit} to one that would move.
  */
 enum PlacementRule {
+    /** The paths of a project that are used in place. */
+    PROJECT_PATHS {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            return ProjectPlacement.applies(state, task);
+        }
+
+        @Override
+        @Nullable
+        Selector selector(TaskPlacement placement) {
+            return ProjectPlacement.applies(placement.state(), placement.task())
+                    ? new ProjectPlacement(placement.state(), placement.task())::require
+                    : null;
+        }
+
+        @Override
+        @Nullable
+        String moveRejection(ClusterState state, Task task, Node node) {
+            return ProjectPlacement.applies(state, task) ? new ProjectPlacement(state, task).rejection(node) : null;
+        }
+    },
+
     /** Unpinned data. */
     DATA {
         @Override
@@ -160,6 +183,23 @@ enum PlacementRule {
                 }
             }
             return null;
+        }
+    },
+
+    /** The preference for the node of a project whose paths are used in place. */
+    PROJECT_NODE {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            // Only together with PROJECT_PATHS.
+            return false;
+        }
+
+        @Override
+        @Nullable
+        Selector selector(TaskPlacement placement) {
+            return ProjectPlacement.applies(placement.state(), placement.task())
+                    ? new ProjectPlacement(placement.state(), placement.task())::prefer
+                    : null;
         }
     },
 

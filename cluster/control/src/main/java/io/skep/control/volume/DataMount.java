@@ -126,6 +126,8 @@ public record DataMount(
                 .setPerNode(perNode && !pinned)
                 .setPinned(pinned)
                 .setSubpath(subpath)
+                .setProjectDirectory(MountLabels.projectDirectory(
+                        task.getServiceAnnotations().getLabelsMap(), target))
                 .setImage(KeptImageVolumes.declaringImage(task, target));
     }
 }

@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
+import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
@@ -10,6 +11,7 @@ import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Annotations;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.Mount;
@@ -21,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,6 +135,15 @@ public final class HostPathMoves {
      * Returns why only the owner's command may move a host path, or null if a service has asked for drains to do so.
      */
     static @Nullable String drainObstacle(ClusterState state, VolumeRecord volume) {
+        if (isListed(
+                state,
+                volume,
+                (service, target) -> !MountLabels.projectDirectory(service.getLabelsMap(), target)
+                        .isEmpty())) {
+            return volume.getHostPath()
+                    + " belongs to a project on this node, so a drain leaves it there; to move it anyway, run \"skep volume move "
+                    + ShellWords.quote(volume.getHostPath()) + " --to NODE\"";
+        }
         return isManaged(state, volume)
                 ? null
                 : "a drain moves the host path " + volume.getHostPath() + " only if the label "
@@ -140,10 +152,14 @@ public final class HostPathMoves {
     }
 
     private static boolean isManaged(ClusterState state, VolumeRecord volume) {
+        return isListed(state, volume, ManagedBinds::lists);
+    }
+
+    private static boolean isListed(ClusterState state, VolumeRecord volume, BiPredicate<Annotations, String> label) {
         return state.services().values().stream()
                 .anyMatch(service -> NamedMount.of(service, 1).stream()
                         .anyMatch(mount -> mount.name().equals(volume.getName())
-                                && ManagedBinds.lists(
+                                && label.test(
                                         service.getSpec().getAnnotations(),
                                         mount.mount().getTarget())));
     }

@@ -75,6 +75,7 @@ final class DataEndpoints {
                 source,
                 use.getSubpath(),
                 pinning == null ? "" : ShippedFiles.projectPath(source, pinning.getLabelsMap()),
+                use.getProjectDirectory(),
                 // A pinned volume may have been moved, restored or released since its last task.
                 pinning == null ? DataRecords.nodeName(state, use) : VolumeRecords.ownerName(state, pinning),
                 pinning == null ? use.getNodeId() : pinning.getNodeId(),

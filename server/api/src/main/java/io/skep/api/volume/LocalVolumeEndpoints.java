@@ -34,6 +34,7 @@ public final class LocalVolumeEndpoints {
                 call -> list(call.raw().body(), call.query().size()));
         router.add(LocalVolumeCalls.REMOVE, call -> remove(call.path("name")));
         NodePaths.addToNode(router);
+        ProjectNodeEndpoint.addToNode(router);
         NodeContents.addToNode(router, engineProvider);
         VolumeComparisonEndpoints.addToNode(router, engineProvider);
         new LocalTransferEndpoints(engineProvider).addTo(router);
@@ -60,6 +61,9 @@ public final class LocalVolumeEndpoints {
                 .setName(volume.getName())
                 .setExternal(!VolumeGeneration.appliesTo(volume))
                 .setVacant(VolumeGeneration.isVacant(volume))
+                .setMountpoint(volume.getMountpoint())
+                .setDriver(volume.getDriver())
+                .putAllOptions(volume.getOptionsMap())
                 .putAllLabels(volume.getLabelsMap());
         if (!described.getExternal()) {
             described.setCreatedAt(ProtoTimes.timestamp(Instant.parse(volume.getCreatedAt())));

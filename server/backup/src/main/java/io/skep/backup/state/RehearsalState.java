@@ -3,6 +3,7 @@ package io.skep.backup.state;
 import io.skep.certs.Identifiers;
 import io.skep.certs.swarm.JoinToken;
 import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
@@ -104,6 +105,7 @@ public final class RehearsalState {
     }
 
     private static void constrain(ServiceSpec.Builder spec) {
+        spec.getAnnotationsBuilder().removeLabels(SkepLabel.PROJECT_NODE.key());
         if (!spec.getTask().getPlacement().getConstraintsList().contains(Rehearsal.CONSTRAINT)) {
             spec.getTaskBuilder().getPlacementBuilder().addConstraints(Rehearsal.CONSTRAINT);
         }

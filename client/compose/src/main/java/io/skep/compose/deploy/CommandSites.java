@@ -1,0 +1,66 @@
+package io.skep.compose.deploy;
+
+import io.skep.apitypes.volume.ProjectNode;
+import io.skep.apitypes.volume.StackDataRoutes;
+import io.skep.common.HostIdentity;
+import io.skep.common.label.SkepLabel;
+import io.skep.compose.file.ComposeNode;
+import io.skep.compose.file.ComposeProject;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.ProjectPaths;
+import io.skep.compose.spec.CommandSite;
+import io.skep.compose.spec.DeployedStack;
+import io.skep.compose.spec.ProjectHome;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Finds out whether a command runs on a node of the cluster. */
+public final class CommandSites {
+    private CommandSites() {}
+
+    /** Asks the cluster only if the answer can affect the project. */
+    public static CommandSite locate(
+            StackApi api, ComposeProject project, DeployedStack deployed, boolean forCompose, Diagnostics diagnostics)
+            throws IOException {
+        CommandSite elsewhere = new CommandSite("", List.of(), Map.of(), forCompose);
+        ProjectHome home = ProjectHome.of(deployed);
+        List<ComposeNode> paths = project.services().values().stream()
+                .flatMap(service -> service.get("volumes").items().stream())
+                .filter(mount -> mount.get("type").text().equals("bind")
+                        && isOfProject(project, mount.get("source").text()))
+                .toList();
+        if (paths.isEmpty() || (home == null && !forCompose)) {
+            return elsewhere;
+        }
+        String directory = project.files().absolute(".");
+        ProjectNode.Query query = new ProjectNode.Query(
+                HostIdentity.hostname(), HostIdentity.ofHost(), directory, HostIdentity.ofDirectory(directory));
+        if (query.host().isEmpty() || query.inode().isEmpty()) {
+            return elsewhere;
+        }
+        Map<String, String> names = new HashMap<>();
+        api.list("/nodes").forEach(node -> names.put(node.text("ID"), node.text("Description", "Hostname")));
+        ProjectNode found = api.features().level() >= SkepLabel.PROJECT_DIRECTORY.level()
+                ? api.call(StackDataRoutes.PROJECT_NODE.at().withQuery(query))
+                : new ProjectNode("", "", List.of(), names.containsValue(query.hostname()));
+        if (found.olderNode() && home == null && deployed.specs().isEmpty()) {
+            paths.stream()
+                    .filter(mount -> !mount.get("read_only").flag())
+                    .findFirst()
+                    .ifPresent(
+                            mount -> diagnostics.warning(
+                                    mount.get("source"),
+                                    "the project's paths are shipped into volumes; to use them in place, a new stack needs Skep 0.5.0 on this node and on all managers"));
+        }
+        if (!found.nodeId().isEmpty()) {
+            names.put(found.nodeId(), found.node());
+        }
+        return new CommandSite(found.nodeId(), found.writtenPaths(), names, forCompose);
+    }
+
+    private static boolean isOfProject(ComposeProject project, String source) {
+        return !ProjectPaths.isAbsolute(source) || project.files().inProject(source) != null;
+    }
+}

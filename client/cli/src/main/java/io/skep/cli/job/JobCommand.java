@@ -2,6 +2,8 @@ package io.skep.cli.job;
 
 import io.skep.apitypes.job.JobDetails;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.service.ProjectOptions;
+import io.skep.http.ApiClient;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -38,11 +40,11 @@ public final class JobCommand implements Runnable {
     }
 
     /** Returns the name if it can be part of an API path. */
-    static String validName(String name) throws IOException {
+    static String resolve(CommandContext terminal, ApiClient api, String name) throws IOException {
         if (name.isEmpty() || name.contains("/")) {
             throw new IOException("invalid job name \"" + name + "\"; see \"skep job ls\"");
         }
-        return name;
+        return ProjectOptions.serviceName(terminal, api, name);
     }
 
     static JobDetails.Run findRun(JobDetails job, long number) throws IOException {

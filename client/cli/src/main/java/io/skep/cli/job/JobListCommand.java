@@ -57,7 +57,10 @@ final class JobListCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         JsonView response = daemon.api()
-                .json(name == null ? JobRoutes.LIST.at() : JobRoutes.INSPECT.at(JobCommand.validName(name)));
+                .json(
+                        name == null
+                                ? JobRoutes.LIST.at()
+                                : JobRoutes.INSPECT.at(JobCommand.resolve(terminal, daemon.api(), name)));
         if (json || format.isJson()) {
             terminal.printJson(response);
         } else {

@@ -48,7 +48,8 @@ final class JobLogsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JobDetails job = daemon.api().call(JobRoutes.INSPECT.at(JobCommand.validName(name)));
+        name = JobCommand.resolve(terminal, daemon.api(), name);
+        JobDetails job = daemon.api().call(JobRoutes.INSPECT.at(name));
         List<JobDetails.Run> runs = job.runs();
         if (runs.isEmpty()) {
             throw new IOException(

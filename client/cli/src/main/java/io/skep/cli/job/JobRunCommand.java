@@ -53,8 +53,9 @@ final class JobRunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        name = JobCommand.resolve(terminal, daemon.api(), name);
         long number = daemon.api()
-                .call(JobRoutes.RUN.at(JobCommand.validName(name)).withQuery(new JobRoutes.RunQuery(replace)))
+                .call(JobRoutes.RUN.at(name).withQuery(new JobRoutes.RunQuery(replace)))
                 .number();
         String title = "run " + number + " of job " + name;
         (detach ? terminal.out() : terminal.err()).println("Started " + title + ".");

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Prints log lines after the names of their tasks. Colors are the only escape sequences that reach a terminal. */
@@ -15,7 +16,7 @@ final class LogPrinter {
     private static final List<Integer> PREFIX_COLORS = List.of(36, 33, 32, 35, 34, 96, 93, 92, 95, 94);
 
     private final PrintWriter out;
-    private final String stackPrefix;
+    private final UnaryOperator<String> names;
     private final boolean prefixes;
     private final boolean timestamps;
     private final boolean color;
@@ -25,9 +26,10 @@ final class LogPrinter {
     /** The task and stream whose last line has not ended, because long lines arrive in fragments. */
     private @Nullable String unfinished;
 
-    LogPrinter(PrintWriter out, @Nullable String stack, boolean prefixes, boolean timestamps, boolean color) {
+    /** @param names gives the name to print for a source */
+    LogPrinter(PrintWriter out, UnaryOperator<String> names, boolean prefixes, boolean timestamps, boolean color) {
         this.out = out;
-        this.stackPrefix = stack == null ? "" : stack + "_";
+        this.names = names;
         this.prefixes = prefixes;
         this.timestamps = timestamps;
         this.color = color;
@@ -39,8 +41,7 @@ final class LogPrinter {
     }
 
     private String shortName(String source) {
-        return ControlCharacters.escape(
-                source.startsWith(stackPrefix) ? source.substring(stackPrefix.length()) : source);
+        return ControlCharacters.escape(names.apply(source));
     }
 
     void print(LogSearchEntry line) {

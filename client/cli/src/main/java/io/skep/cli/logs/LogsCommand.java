@@ -1,38 +1,26 @@
 package io.skep.cli.logs;
 
-import io.skep.apitypes.log.LogRoutes;
-import io.skep.apitypes.log.LogSearchEntry;
-import io.skep.apitypes.log.LogSearchQuery;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.engine.LogStream;
 import io.skep.cli.service.ProjectOptions;
 import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.common.ControlCharacters;
 import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
-import io.skep.http.EngineConnection;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code skep logs}: prints, searches and follows the logs of stacks, services and tasks. */
 @Command(
@@ -44,13 +32,7 @@ import picocli.CommandLine.Spec;
         footer = {"skep logs -f --tail 20 web", "skep logs --since 3d --grep timeout shop"},
         mixinStandardHelpOptions = true)
 public final class LogsCommand implements Callable<Integer> {
-    private static final String DISCONNECTED =
-            "lost the connection to the manager while reading logs; run the command again";
-
     private final CommandContext raw;
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -64,30 +46,8 @@ public final class LogsCommand implements Callable<Integer> {
     @Parameters(paramLabel = "SERVICE", description = "Services, tasks or stacks (default: the project's stack)")
     private List<String> names = new ArrayList<>();
 
-    @Option(
-            names = {"-f", "--follow"},
-            description = "Keep printing new lines, also of tasks that start later")
-    private boolean follow;
-
-    @Option(
-            names = {"-n", "--tail"},
-            paramLabel = "LINES",
-            description = "Number of matching lines from the end, for each replica (default: all)")
-    private String tail = "all";
-
-    @Option(
-            names = "--since",
-            paramLabel = "TIME",
-            converter = LogTimeConverter.class,
-            description = "Start at an age such as 3d or 10m, a local day or time, or 2026-03-01T03:00:00Z")
-    private @Nullable Instant since;
-
-    @Option(
-            names = "--until",
-            paramLabel = "TIME",
-            converter = LogTimeConverter.class,
-            description = "End at an age or time")
-    private @Nullable Instant until;
+    @Mixin
+    private LogsOptions options = new LogsOptions();
 
     @Option(
             names = "--grep",
@@ -101,20 +61,6 @@ public final class LogsCommand implements Callable<Integer> {
             description = "Ignore letter case in --grep")
     private boolean ignoreCase;
 
-    @Option(names = "--index", paramLabel = "NUMBER", description = "Print only this replica of the service")
-    private @Nullable Integer index;
-
-    @Option(
-            names = {"-t", "--timestamps"},
-            description = "Show timestamps")
-    private boolean timestamps;
-
-    @Option(names = "--no-log-prefix", description = "Omit the task's name before each line")
-    private boolean noPrefix;
-
-    @Option(names = "--no-color", description = "Print no colors")
-    private boolean noColor;
-
     @Option(names = "--proxy", description = "Print the proxy's request log")
     private boolean proxy;
 
@@ -125,15 +71,7 @@ public final class LogsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (!tail.matches("all|-1|[0-9]{1,18}")) {
-            throw usage("invalid --tail \"" + tail + "\": expected a number of lines, or all");
-        }
-        if (index != null && (index < 1 || names.size() != 1)) {
-            throw usage("--index needs exactly one service, and a number from 1");
-        }
-        if (since != null && until != null && since.isAfter(until)) {
-            throw usage("--since is later than --until");
-        }
+        options.check(names);
         try (ApiClient api = daemon.reusingApi()) {
             search(api);
         }
@@ -145,7 +83,7 @@ public final class LogsCommand implements Callable<Integer> {
         ServiceResolver resolver = names.isEmpty() ? null : resolver(api, stack);
         List<String> selected = new ArrayList<>();
         for (String name : names) {
-            selected.add(select(resolver, index == null ? name : name + "." + index));
+            selected.add(select(resolver, options.index == null ? name : name + "." + options.index));
         }
         if (proxy) {
             selected.add("proxy:requests");
@@ -156,14 +94,25 @@ public final class LogsCommand implements Callable<Integer> {
             selected.add("stack:" + stack);
         }
         try {
-            print(api, request(selected, stack), stack);
+            print(api, selected, stack);
         } catch (ApiStatusException e) {
-            throw e.status() == 404 && resolver != null ? withAdvice(e, resolver) : e;
+            if (e.status() != 404 || resolver == null) {
+                throw e;
+            }
+            String container = names.size() == 1 ? resolver.oneOffContainer(names.getFirst()) : null;
+            if (container == null) {
+                throw withAdvice(e, resolver);
+            }
+            printContainer(container);
         }
     }
 
-    private ParameterException usage(String message) {
-        return new ParameterException(spec.commandLine(), message);
+    private void printContainer(String path) throws IOException {
+        if (!texts.isEmpty() || format.isJson() || proxy) {
+            throw new IOException("--grep, --format and --proxy do not apply to a container of skep compose run");
+        }
+        CommandContext terminal = raw.escaping();
+        LogStream.print(daemon, path + "/logs" + options.containerQuery(), terminal.out(), terminal.err());
     }
 
     /** Returns null without a quorum; the search needs none, and understands most names itself. */
@@ -206,59 +155,25 @@ public final class LogsCommand implements Callable<Integer> {
                 .orElse(notFound);
     }
 
-    private ApiRequest request(List<String> selected, @Nullable String stack) {
-        return ApiRequest.of(LogRoutes.SEARCH
-                .at(String.join(",", selected))
-                .withQuery(new LogSearchQuery(
-                        follow,
-                        ignoreCase,
-                        tail.equals("-1") ? "all" : tail,
-                        Objects.toString(stack, ""),
-                        Objects.toString(since, ""),
-                        Objects.toString(until, ""),
-                        texts)));
-    }
-
-    private void print(ApiClient api, ApiRequest request, @Nullable String stack) throws IOException {
-        boolean color =
-                !noColor && raw.environment().getOrDefault("NO_COLOR", "").isEmpty() && CommandContext.hasTerminal();
-        LogPrinter printer = new LogPrinter(raw.out(), stack, !noPrefix, timestamps, color);
-        boolean complete = false;
-        try (EngineConnection connection = api.takeConnection()) {
-            BufferedReader body = new BufferedReader(
-                    new InputStreamReader(api.stream(connection, request).bodyStream(), StandardCharsets.UTF_8));
-            for (String line = readLine(body); line != null; line = readLine(body)) {
-                LogSearchEntry entry =
-                        LogRoutes.SEARCH.response().read(JsonView.read(line.getBytes(StandardCharsets.UTF_8)));
-                if (!entry.warning().isEmpty()) {
-                    printer.endLine();
-                    raw.err().println("Warning: " + ControlCharacters.escape(entry.warning()));
-                } else if (entry.text() == null) {
-                    printer.align(Objects.requireNonNullElse(entry.sources(), List.of()));
-                    complete |= entry.caughtUp();
-                } else if (format.isJson()) {
-                    raw.out().println(ControlCharacters.escape(line));
+    private void print(ApiClient api, List<String> selected, @Nullable String stack) throws IOException {
+        boolean color = !options.noColor
+                && raw.environment().getOrDefault("NO_COLOR", "").isEmpty()
+                && CommandContext.hasTerminal();
+        String prefix = stack == null ? "" : stack + "_";
+        LogPrinter printer = new LogPrinter(
+                raw.out(),
+                source -> source.startsWith(prefix) ? source.substring(prefix.length()) : source,
+                !options.noPrefix,
+                options.timestamps,
+                color);
+        try (LogSearchReader reader = new LogSearchReader(api, raw, printer)) {
+            reader.read(selected, options.query(stack, texts, ignoreCase), (entry, json) -> {
+                if (format.isJson()) {
+                    raw.out().println(ControlCharacters.escape(json));
                 } else {
                     printer.print(entry);
                 }
-                // This flushes, and notices a reader that has quit, such as head.
-                if (raw.out().checkError()) {
-                    return;
-                }
-            }
-        } finally {
-            printer.endLine();
-        }
-        if (!complete || (follow && until == null)) {
-            throw new IOException(DISCONNECTED);
-        }
-    }
-
-    private static @Nullable String readLine(BufferedReader body) throws IOException {
-        try {
-            return body.readLine();
-        } catch (IOException e) {
-            throw new IOException(DISCONNECTED, e);
+            });
         }
     }
 }

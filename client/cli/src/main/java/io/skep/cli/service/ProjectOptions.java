@@ -1,7 +1,10 @@
 package io.skep.cli.service;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.stack.StackFileOptions;
+import io.skep.cli.stack.UndeployedEdits;
+import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,6 +38,36 @@ public final class ProjectOptions {
         return name.isEmpty()
                 ? new StackFileOptions(files, directory, variableFiles).projectName(terminal.environment())
                 : name;
+    }
+
+    /** Says which of these services differ from the project's files, which a command does not use. */
+    public void noteDifferences(CommandContext terminal, ApiClient api, List<ServiceTarget> targets, String advice) {
+        List<String> changed = UndeployedEdits.find(
+                terminal,
+                api,
+                new StackFileOptions(files, directory, variableFiles),
+                targets.stream().map(ServiceTarget::name).toList());
+        if (!changed.isEmpty()) {
+            terminal.err()
+                    .println("WARNING: the project's files differ from the deployed " + String.join(", ", changed)
+                            + ", and this command uses the deployed version; " + advice);
+        }
+    }
+
+    /** Returns the full name of a service, or the ID of a task, for a command that has no project options. */
+    public static @Nullable String reference(CommandContext terminal, ApiClient api, String name) throws IOException {
+        ServiceTarget target = new ProjectOptions().resolver(terminal, api).find(name);
+        JsonView task = target == null ? null : target.task();
+        return target == null ? null : task == null ? target.name() : task.text("ID");
+    }
+
+    /** Returns the full name of a service, or else the name as given. A full name wins over the project's. */
+    public static String serviceName(CommandContext terminal, ApiClient api, String name) throws IOException {
+        if (api.find(ApiObjects.path("service", name)).has("ID")) {
+            return name;
+        }
+        ServiceTarget target = new ProjectOptions().resolver(terminal, api).find(name);
+        return target == null ? name : target.name();
     }
 
     /** Lists the cluster's services, to resolve names among them. */

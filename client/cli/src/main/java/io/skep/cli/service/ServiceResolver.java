@@ -1,5 +1,6 @@
 package io.skep.cli.service;
 
+import io.skep.common.ComposeNames;
 import io.skep.common.EditDistance;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves the names that commands such as {@code skep exec} take. The first match wins: a service of the project, a
- * full name or ID, a {@code container_name}, outside a project the short name in any stack, and a task.
+ * full name or ID, a {@code container_name}, outside a project the short name in any stack, a task, and a container
+ * name of Compose such as {@code shop-web-1}.
  */
 public final class ServiceResolver {
     private static final int ID_PREFIX_LENGTH_MIN = 12;
@@ -83,7 +85,58 @@ public final class ServiceResolver {
     /** Returns null if nothing has the name, and fails if several services have it. */
     public @Nullable ServiceTarget find(String name) throws IOException {
         ServiceTarget service = service(name);
-        return service != null ? service : task(name);
+        ServiceTarget found = service != null ? service : task(name);
+        return found != null ? found : numbered(name);
+    }
+
+    /** Resolves a name within the project, as {@code skep compose} does. */
+    public @Nullable ServiceTarget findInProject(String name) {
+        return services.stream()
+                .filter(each -> each.stack().equals(stack) && each.shortName().equals(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns the API path of the one-off container with a name or ID that no service or task has, or null. */
+    public @Nullable String oneOffContainer(String name) throws IOException {
+        if (name.isEmpty() || find(name) != null) {
+            return null;
+        }
+        List<String> ids = api.list("/tasks" + ApiRequest.filters(Map.of("runtime", List.of("one-off")))).stream()
+                .filter(task -> !task.text("DesiredState").equals("remove"))
+                .filter(task -> name.equals(task.text("Labels", SkepLabel.CONTAINER_NAME.key()))
+                        || isId(name, containerId(task)))
+                .map(ServiceResolver::containerId)
+                .filter(id -> !id.isEmpty())
+                .toList();
+        if (ids.size() > 1) {
+            throw new IOException(name + " is ambiguous; use one of the IDs: " + String.join(", ", ids));
+        }
+        return ids.isEmpty() ? null : "/containers/" + ids.getFirst();
+    }
+
+    private static String containerId(JsonView task) {
+        return task.text("Status", "ContainerStatus", "ContainerID");
+    }
+
+    /** Finds {@code STACK-SERVICE-NUMBER}. For the only replica, that is the service, which may have no task. */
+    private @Nullable ServiceTarget numbered(String name) throws IOException {
+        String prefix = name.substring(0, name.lastIndexOf('-') + 1);
+        Predicate<ServiceTarget> named =
+                each -> ComposeNames.prefix(each.service().at("Spec")).equals(prefix);
+        ServiceTarget owner = first(name, List.of(named.and(each -> each.stack().equals(stack)), named));
+        if (owner == null) {
+            return null;
+        }
+        JsonView spec = owner.service().at("Spec");
+        if (spec.number("Mode", "Replicated", "Replicas") <= 1 && name.equals(ComposeNames.numbered(spec, 1))) {
+            return owner;
+        }
+        return tasks(owner).stream()
+                .filter(task -> name.equals(ComposeNames.numbered(spec, task.number("Slot"))))
+                .findFirst()
+                .map(task -> new ServiceTarget(owner.service(), task))
+                .orElse(null);
     }
 
     /** Returns the tasks of a service, the newest first. */
@@ -99,9 +152,14 @@ public final class ServiceResolver {
                 each -> each.stack().equals(stack) && each.shortName().equals(name),
                 each -> each.name().equals(name) || isId(name, each.id()),
                 each -> each.stack().equals(stack) && hasAlias(each, name),
+                each -> stack == null && hasContainerName(each, name),
                 // Inside a project, "db" must never mean another project's database.
                 each -> hasAlias(each, name)
                         || (stack == null && each.shortName().equals(name)));
+        return first(name, rules);
+    }
+
+    private @Nullable ServiceTarget first(String name, List<Predicate<ServiceTarget>> rules) throws IOException {
         for (Predicate<ServiceTarget> rule : rules) {
             List<ServiceTarget> matches = services.stream().filter(rule).toList();
             if (matches.size() > 1) {
@@ -113,6 +171,10 @@ public final class ServiceResolver {
             }
         }
         return null;
+    }
+
+    private static boolean hasContainerName(ServiceTarget target, String name) {
+        return !name.isEmpty() && name.equals(target.service().text("Spec", "Labels", SkepLabel.CONTAINER_NAME.key()));
     }
 
     private static boolean hasAlias(ServiceTarget target, String name) {
@@ -140,7 +202,7 @@ public final class ServiceResolver {
             }
         } else if (name.length() >= ID_PREFIX_LENGTH_MIN && name.matches("[a-z0-9]+")) {
             for (JsonView task : api.list("/tasks")) {
-                if (isId(name, task.text("ID")) || isId(name, task.text("Status", "ContainerStatus", "ContainerID"))) {
+                if (isId(name, task.text("ID")) || isId(name, containerId(task))) {
                     ServiceTarget service = service(task.text("ServiceID"));
                     return service == null ? null : new ServiceTarget(service.service(), task);
                 }

@@ -7,6 +7,7 @@ import io.skep.apitypes.update.StartedImageUpdate;
 import io.skep.apitypes.update.WatchedImage;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.service.ProjectOptions;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiStatusException;
@@ -56,6 +57,9 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        for (int i = 0; i < names.size(); i++) {
+            names.set(i, ProjectOptions.serviceName(terminal, daemon.api(), names.get(i)));
+        }
         daemon.api().call(DeploymentRoutes.LIST.at()).stream()
                 .filter(StackDeployment::finished)
                 .forEach(update -> knownUpdates.add(update.id()));

@@ -69,6 +69,21 @@ final class HostPathCheckTest {
     }
 
     @Test
+    void acceptsThatAProjectsPathWasRemovedUnlessTheProjectOrItsDiskIsGone() throws Exception {
+        shell("mkdir usb/app/db; touch usb/app/db/rows");
+        HostPathState before = HostPathCheck.read(root + "/usb/app/db").state().toBuilder()
+                .setProjectDirectory(root + "/usb/app")
+                .build();
+
+        shell("rm -r usb/app/db");
+        assertThat(HostPathCheck.require(before).exists()).isFalse();
+        shell("mv usb/app usb/moved");
+        assertThatThrownBy(() -> HostPathCheck.require(before)).hasMessageContaining("is gone with its project");
+        shell("umount usb");
+        assertThatThrownBy(() -> HostPathCheck.require(before)).hasMessageContaining("which is not mounted");
+    }
+
+    @Test
     void acceptsARamDiskThatARebootHasEmptied() throws Exception {
         shell("umount usb; mount -t tmpfs ram usb; mkdir usb/app; touch usb/app/segment");
         HostPathState before = HostPathCheck.read(root + "/usb/app").state();

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * @param ambiguous whether one of several copies has to be adopted; absent for a {@code local} volume
  * @param createdAt when the cluster recorded it; absent for a {@code local} volume
  * @param hostPath the source of a backed-up bind
+ * @param driver its volume driver; absent if its node cannot tell
+ * @param mountpoint the directory of its data on the owner, or on the only node that has it; absent if that cannot tell
+ * @param options the options of its driver
  * @param labels its labels; absent for a {@code local} volume
  * @param operations the operations on it that run or wait
  * @param hold present while an operation keeps its tasks stopped
@@ -43,6 +46,9 @@ public record VolumeDetails(
         @Nullable Boolean ambiguous,
         @Nullable Instant createdAt,
         @OmitEmpty String hostPath,
+        @OmitEmpty String driver,
+        @OmitEmpty String mountpoint,
+        @OmitEmpty Map<String, String> options,
         @Nullable Map<String, String> labels,
         @OmitEmpty List<DataOperation> operations,
         @Nullable Hold hold,

@@ -5,6 +5,7 @@ import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.cli.volume.VolumeNames;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -33,8 +34,11 @@ final class BackupAcceptCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        BackupAcceptance accepted =
-                daemon.api().call(BackupRoutes.ACCEPT.at().withBody(new BackupAcceptance.Request(volume)));
+        BackupAcceptance accepted = daemon.api()
+                .call(BackupRoutes.ACCEPT
+                        .at()
+                        .withBody(
+                                new BackupAcceptance.Request(new VolumeNames(terminal, daemon.api()).resolve(volume))));
         terminal.out()
                 .println("Accepted snapshot " + JsonFields.printable(accepted.snapshot()) + " of volume " + volume
                         + ". Earlier backups now expire as usual.");

@@ -4,6 +4,7 @@ import io.skep.apitypes.backup.BackupCancellation;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.volume.VolumeNames;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -32,7 +33,11 @@ final class BackupCancelCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var _ = daemon.api().call(BackupRoutes.CANCEL.at().withBody(new BackupCancellation(volume)));
+        var _ = daemon.api()
+                .call(BackupRoutes.CANCEL
+                        .at()
+                        .withBody(new BackupCancellation(
+                                volume.isEmpty() ? "" : new VolumeNames(terminal, daemon.api()).resolve(volume))));
         terminal.out()
                 .println(
                         volume.isEmpty()

@@ -47,7 +47,8 @@ final class BackupRunCommand implements Callable<Integer> {
         JsonView json = daemon.api()
                 .json(BackupRoutes.RUN
                         .at()
-                        .withBody(new BackupRunReport.Request(VolumeNames.expand(daemon.api(), volumes))));
+                        .withBody(
+                                new BackupRunReport.Request(new VolumeNames(terminal, daemon.api()).expand(volumes))));
         BackupRunReport response = BackupRoutes.RUN.response().read(json);
         if (format.isJson()) {
             terminal.printJson(json);

@@ -36,7 +36,8 @@ final class ContainerCopy {
         this.followsLink = followsLink;
     }
 
-    void download(String source, String destination) throws IOException {
+    /** @param named the path whose last part names the copy in an existing directory */
+    void download(String source, String named, String destination) throws IOException {
         try (EngineConnection connection = api.connect()) {
             ApiExchange response = api.stream(connection, ApiRequest.get(url(followsLink ? followed(source) : source)));
             if (destination.equals(STREAM)) {
@@ -45,7 +46,7 @@ final class ContainerCopy {
             }
             Path target = Path.of(destination).toAbsolutePath();
             if (Files.isDirectory(target)) {
-                target = target.toRealPath().resolve(baseName(source));
+                target = target.toRealPath().resolve(baseName(named));
             } else if (destination.endsWith("/") && !isDirectory(stat(response))) {
                 throw new IOException("directory " + destination + " does not exist");
             } else {

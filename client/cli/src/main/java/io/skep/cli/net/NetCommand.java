@@ -45,6 +45,13 @@ public final class NetCommand implements Runnable {
                 .addSubcommand(new RotateKeys());
     }
 
+    /** Returns the command under Docker's name, as manuals use it. */
+    public static CommandLine asNetwork(CommandContext terminal) {
+        CommandLine network = commandLine(terminal);
+        network.getCommandSpec().name("network").usageMessage().hidden(true);
+        return network;
+    }
+
     @Override
     public void run() {
         spec.commandLine().usage(spec.commandLine().getOut());

@@ -6,8 +6,10 @@ import io.skep.cli.engine.ApiObjects;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -28,6 +30,31 @@ final class NetworkSubcommands {
         @Option(names = "--subnet", paramLabel = "CIDR", description = "Subnet (default: from the address pool)")
         private List<String> subnets = new ArrayList<>();
 
+        @Option(names = "--gateway", paramLabel = "ADDRESS", description = "Gateway of the subnet at the same position")
+        private List<String> gateways = new ArrayList<>();
+
+        @Option(
+                names = {"-d", "--driver"},
+                paramLabel = "DRIVER",
+                description = "overlay, or bridge, which becomes an overlay as in a Compose file")
+        private String driver = "overlay";
+
+        @Option(names = "--attachable", description = "Let containers outside services connect (default: on)")
+        private boolean attachable;
+
+        @Option(names = "--internal", description = "Give the network no route to the outside")
+        private boolean internal;
+
+        @Option(names = "--ipv6", description = "Also assign IPv6 addresses")
+        private boolean ipv6;
+
+        @Option(
+                names = "--label",
+                paramLabel = "KEY=VALUE",
+                mapFallbackValue = "",
+                description = "Label of the network")
+        private Map<String, String> labels = new LinkedHashMap<>();
+
         @Option(names = "--ingress", description = "Create the network of the routing mesh")
         private boolean ingress;
 
@@ -37,6 +64,17 @@ final class NetworkSubcommands {
 
         @Override
         protected void run(ApiClient api) throws IOException {
+            if (!List.of("overlay", "bridge").contains(driver)) {
+                throw new IOException("invalid --driver \"" + driver
+                        + "\": expected overlay or bridge; declare another network in the Compose file");
+            } else if (gateways.size() > subnets.size()) {
+                throw new IOException("each --gateway needs a --subnet");
+            }
+            List<Map<String, String>> pools = IntStream.range(0, subnets.size())
+                    .mapToObj(i -> i < gateways.size()
+                            ? Map.of("Subnet", subnets.get(i), "Gateway", gateways.get(i))
+                            : Map.of("Subnet", subnets.get(i)))
+                    .toList();
             api.post(
                     "/networks/create",
                     Map.of(
@@ -45,17 +83,17 @@ final class NetworkSubcommands {
                             "Driver",
                             "overlay",
                             "Attachable",
-                            !ingress,
+                            attachable || !ingress,
+                            "Internal",
+                            internal,
+                            "EnableIPv6",
+                            ipv6,
+                            "Labels",
+                            labels,
                             "Ingress",
                             ingress,
                             "IPAM",
-                            Map.of(
-                                    "Driver",
-                                    "default",
-                                    "Config",
-                                    subnets.stream()
-                                            .map(subnet -> Map.of("Subnet", subnet))
-                                            .toList())));
+                            Map.of("Driver", "default", "Config", pools)));
             print("Created network " + name + ".");
         }
     }

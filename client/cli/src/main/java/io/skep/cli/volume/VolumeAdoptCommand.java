@@ -41,7 +41,7 @@ final class VolumeAdoptCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        name = VolumeNames.resolve(daemon.api(), name);
+        name = new VolumeNames(terminal, daemon.api()).resolve(name);
         VolumeOwnership response =
                 daemon.api().call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node)));
         terminal.out().println("Volume " + name + " is pinned to node " + printable(response.node()) + ".");

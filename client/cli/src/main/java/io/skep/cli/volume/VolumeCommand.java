@@ -18,7 +18,8 @@ import picocli.CommandLine.Spec;
         name = "volume",
         description = {
             "Manage the volumes of all nodes.",
-            "A pinned volume has an owner node, and its tasks run only there."
+            "A pinned volume has an owner node, and its tasks run only there.",
+            "In a project's directory, a name can also be a volume of its Compose file, or a path such as ./data."
         },
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep volume ls",
@@ -32,6 +33,7 @@ public final class VolumeCommand implements Runnable {
     public static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new VolumeCommand())
                 .addSubcommand(new VolumeAdoptCommand(terminal))
+                .addSubcommand(new VolumeCreateCommand(terminal))
                 .addSubcommand(new VolumeDownloadCommand(terminal))
                 .addSubcommand(new VolumeExportCommand(terminal))
                 .addSubcommand(new VolumeFilesCommand(terminal))

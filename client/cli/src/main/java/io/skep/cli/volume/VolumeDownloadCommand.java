@@ -55,6 +55,7 @@ final class VolumeDownloadCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        source.resolve(terminal);
         ApiClient api = source.api();
         try (EngineConnection connection = api.connect()) {
             RouteCall<?, ?, ?> call =

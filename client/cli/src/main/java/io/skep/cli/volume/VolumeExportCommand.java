@@ -55,7 +55,7 @@ final class VolumeExportCommand implements Callable<Integer> {
             throw new IOException("--replace needs --node; on this computer, move the directory away yourself");
         }
         RouteCall<?, ?, ?> call = VolumeRoutes.EXPORT
-                .at(VolumeNames.resolve(options.daemon().api(), name))
+                .at(new VolumeNames(terminal, options.daemon().api()).resolve(name))
                 .withQuery(new VolumeExportQuery(node, node.isEmpty() ? "" : directory, replace));
         if (node.isEmpty()) {
             DirectoryDownload.requireUsable(Path.of(directory));

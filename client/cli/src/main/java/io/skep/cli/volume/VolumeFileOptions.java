@@ -2,6 +2,7 @@ package io.skep.cli.volume;
 
 import io.skep.apitypes.volume.VolumeFileList;
 import io.skep.apitypes.volume.VolumeFileQuery;
+import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.common.files.DirectoryPage;
@@ -47,8 +48,11 @@ final class VolumeFileOptions {
         return daemon.api();
     }
 
-    String name() throws IOException {
-        name = VolumeNames.resolve(api(), name);
+    void resolve(CommandContext terminal) throws IOException {
+        name = new VolumeNames(terminal, api()).resolve(name);
+    }
+
+    String name() {
         return name;
     }
 

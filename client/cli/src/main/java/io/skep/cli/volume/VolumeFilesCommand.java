@@ -46,6 +46,7 @@ final class VolumeFilesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        source.resolve(terminal);
         String after = "";
         do {
             JsonView json =

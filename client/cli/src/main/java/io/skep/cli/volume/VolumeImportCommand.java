@@ -59,7 +59,7 @@ final class VolumeImportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        String name = options.name();
+
         String directory = options.directory();
         if (!node.isEmpty() && !target.isEmpty()) {
             throw new ParameterException(
@@ -74,8 +74,9 @@ final class VolumeImportCommand implements Callable<Integer> {
             // A new volume is pinned to the manager that receives it.
             options.daemon().disableFailover();
         }
+        String name = new VolumeNames(terminal, options.daemon().api()).newVolume(options.name());
         RouteCall<?, ?, ?> call = VolumeRoutes.IMPORT
-                .at(VolumeCommand.checkedName(name))
+                .at(name)
                 .withQuery(node.isEmpty() ? new VolumeImportQuery(target, "") : new VolumeImportQuery(node, directory));
         ImportedVolume.Receipt receipt;
         try (TransferConnection transfer = VolumeCommand.transfer(terminal, options.daemon(), call)) {

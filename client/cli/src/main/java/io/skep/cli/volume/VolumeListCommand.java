@@ -14,11 +14,15 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.common.ByteSizes;
+import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -47,6 +51,17 @@ final class VolumeListCommand implements Callable<Integer> {
             description = "Include anonymous volumes")
     private boolean all;
 
+    @Option(
+            names = {"-q", "--quiet"},
+            description = "Print only the names")
+    private boolean quiet;
+
+    @Option(
+            names = {"-f", "--filter"},
+            paramLabel = "FILTER",
+            description = "Only these volumes: name=PATTERN, label=KEY[=VALUE], driver=NAME or dangling=BOOL")
+    private List<String> filters = new ArrayList<>();
+
     @Option(names = "--no-size", description = "Do not measure sizes, which reads every directory of every volume")
     private boolean noSize;
 
@@ -59,12 +74,30 @@ final class VolumeListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var call = VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(all, !noSize));
+        Predicate<JsonView> wanted = VolumeFilters.parse(filters);
+        JsonView listing = daemon.api()
+                .json(VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(all, !noSize && !quiet)));
+        Map<String, @Nullable Object> filtered = new LinkedHashMap<>(listing.fields());
+        filtered.put(
+                "Volumes",
+                listing.list("Volumes").stream()
+                        .filter(wanted)
+                        .map(JsonView::fields)
+                        .toList());
         if (json || format.isJson()) {
-            terminal.printJson(daemon.api().json(call));
+            terminal.printJson(new JsonView(filtered));
             return CommandLine.ExitCode.OK;
         }
-        ClusterVolumeList response = daemon.api().call(call);
+        ClusterVolumeList response = VolumeRoutes.LIST.response().read(new JsonView(filtered));
+        if (quiet) {
+            // As in Docker, a bind is no volume, so that a filter for shop_db does not also find the paths of that
+            // service.
+            response.volumes().stream()
+                    .filter(volume -> volume.hostPath().isEmpty())
+                    .forEach(volume -> terminal.out().println(volume.name()));
+            ResponseText.printWarnings(terminal, response.warnings());
+            return CommandLine.ExitCode.OK;
+        }
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("NAME", "KIND", "NODE", "STATUS", "SIZE", "SERVICES", "LAST BACKUP", "PATH"));
         for (VolumeDetails volume : response.volumes()) {

@@ -78,7 +78,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
         if (cancel ? !node.isEmpty() || keep != null || detach : node.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "specify either --to NODE, or --cancel alone");
         }
-        name = VolumeNames.resolve(daemon.api(), name);
+        name = new VolumeNames(terminal, daemon.api()).resolve(name);
         if (cancel) {
             MoveDetails move = daemon.api().call(VolumeMoveRoutes.CANCEL.at(name));
             terminal.out()

@@ -39,7 +39,7 @@ final class VolumeReleaseCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         for (String name : names) {
-            release(name);
+            release(new VolumeNames(terminal, daemon.api()).source(name));
         }
         return CommandLine.ExitCode.OK;
     }
@@ -54,7 +54,7 @@ final class VolumeReleaseCommand implements Callable<Integer> {
                     .forEach(node -> terminal.out().println("Node " + node + " keeps its files."));
             return;
         }
-        VolumeOwnership response = daemon.api().call(VolumeRoutes.RELEASE.at(VolumeCommand.checkedName(name)));
+        VolumeOwnership response = daemon.api().call(VolumeRoutes.RELEASE.at(name));
         terminal.out()
                 .println("Volume " + name + " is released: "
                         + (response.unpinned()

@@ -41,7 +41,8 @@ final class VolumeRemoveCommand implements Callable<Integer> {
 
     @Option(
             names = {"-f", "--force"},
-            description = "Forget the copies on nodes that are down or run Docker Engine, without deleting them")
+            description =
+                    "Forget the copies on nodes that are down or run Docker Engine, without deleting them; accept a missing volume")
     private boolean force;
 
     VolumeRemoveCommand(CommandContext terminal) {
@@ -55,13 +56,16 @@ final class VolumeRemoveCommand implements Callable<Integer> {
             throw new IOException("--node is empty; name a node, or omit the option");
         }
         String holder = node == null ? "" : node;
-        for (String name : names) {
+        for (String argument : names) {
+            String name = new VolumeNames(terminal, daemon.api()).source(argument);
             RouteCall<?, ?, RemovedData> call = name.startsWith("/")
                     ? StackDataRoutes.FORGET.at().withQuery(new RemovedData.PathQuery(name, holder))
-                    : VolumeRoutes.REMOVE
-                            .at(VolumeCommand.checkedName(name))
-                            .withQuery(new RemovedData.VolumeQuery(holder, force));
-            ResponseText.printWarnings(terminal, daemon.api().call(call).warnings());
+                    : VolumeRoutes.REMOVE.at(name).withQuery(new RemovedData.VolumeQuery(holder, force));
+            RemovedData removed = force && node == null
+                    ? daemon.api().find(call)
+                    : daemon.api().call(call);
+            ResponseText.printWarnings(
+                    terminal, removed == null ? List.of("no such volume: " + name) : removed.warnings());
             terminal.out().println(name);
         }
         return CommandLine.ExitCode.OK;

@@ -47,8 +47,10 @@ final class VolumeRenameCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        StartedRename started = daemon.api()
-                .call(VolumeRoutes.RENAME.at(VolumeCommand.checkedName(from)).withBody(new StartedRename.Request(to)));
+        VolumeNames names = new VolumeNames(terminal, daemon.api());
+        from = names.resolve(from);
+        to = names.newVolume(to);
+        StartedRename started = daemon.api().call(VolumeRoutes.RENAME.at(from).withBody(new StartedRename.Request(to)));
         var status = VolumeRoutes.RENAME_STATUS.at(from).withQuery(new RenameDetails.Query(started.id(), to));
         PollLoop.OutageLimit outage = terminal.outageLimit("the rename");
         RenameDetails rename = PollLoop.every(Duration.ofMillis(200))

@@ -73,10 +73,11 @@ final class VolumeReplicateCommand implements Callable<Integer> {
         if (names.isEmpty() == stack.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "specify either volume names, or --stack STACK");
         }
-        List<String> volumes = names.isEmpty() ? volumesOfStack() : names;
+        List<String> volumes =
+                names.isEmpty() ? volumesOfStack() : new VolumeNames(terminal, daemon.api()).expand(names);
         var change = undo ? VolumeReplicationRoutes.DISABLE : VolumeReplicationRoutes.ENABLE;
         for (String name : volumes) {
-            var _ = daemon.api().call(change.at(VolumeCommand.checkedName(name)));
+            var _ = daemon.api().call(change.at(name));
         }
         if (detach) {
             return CommandLine.ExitCode.OK;

@@ -70,7 +70,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        name = VolumeNames.resolve(daemon.api(), name);
+        name = new VolumeNames(terminal, daemon.api()).resolve(name);
         if (path != null) {
             restorePath(path);
             return CommandLine.ExitCode.OK;
@@ -78,10 +78,8 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         List<String> shown = warnInAdvance();
         VolumeRestoreReport.Request request = new VolumeRestoreReport.Request(
                 node, at.equals(VolumeFileOptions.BackupTime.LATEST) ? "" : at, cluster);
-        VolumeRestoreReport response = daemon.api()
-                .call(BackupRoutes.RESTORE_VOLUME
-                        .at(VolumeCommand.checkedName(name))
-                        .withBody(request));
+        VolumeRestoreReport response =
+                daemon.api().call(BackupRoutes.RESTORE_VOLUME.at(name).withBody(request));
         terminal.out()
                 .println("Restored volume " + name + " on node " + printable(response.node()) + " from "
                         + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
@@ -98,10 +96,8 @@ final class VolumeRestoreCommand implements Callable<Integer> {
         if (!node.isEmpty()) {
             throw new IOException("--path restores into the live volume, wherever that is; omit --to");
         }
-        RestoredVolumeFile response = daemon.api()
-                .call(VolumeFileRoutes.RESTORE
-                        .at(VolumeCommand.checkedName(name))
-                        .withQuery(new VolumeFileQuery(file, at, cluster)));
+        RestoredVolumeFile response =
+                daemon.api().call(VolumeFileRoutes.RESTORE.at(name).withQuery(new VolumeFileQuery(file, at, cluster)));
         terminal.out()
                 .println("Restored " + file + " in volume " + name + " from "
                         + ResponseText.describeSnapshot(response.snapshot(), response.time()) + ".");
@@ -120,7 +116,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
 
     private List<String> warnInAdvance() throws IOException {
         var preview = BackupRoutes.PREVIEW_VOLUME_RESTORE
-                .at(VolumeCommand.checkedName(name))
+                .at(name)
                 .withQuery(new VolumeRestorePreview.Query(node, at, cluster));
         try {
             List<String> warnings = daemon.api().call(preview).warnings();

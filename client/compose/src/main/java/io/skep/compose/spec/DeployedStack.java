@@ -84,7 +84,8 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
     JsonView lastMount(String service, String target) {
         return Stream.concat(
                         mounts(service).stream()
-                                .filter(mount -> mount.text("Target").equals(target)),
+                                .filter(mount -> MountLabels.normalized(mount.text("Target"))
+                                        .equals(MountLabels.normalized(target))),
                         earlierData()
                                 .filter(mount -> mount.service().equals(service)
                                         && MountLabels.normalized(mount.target())

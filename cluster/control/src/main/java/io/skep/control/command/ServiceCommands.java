@@ -22,6 +22,7 @@ import io.skep.control.rotation.VersionRules;
 import io.skep.control.update.UpdateMode;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.ImageVolumeTargets;
+import io.skep.control.volume.ProjectBinds;
 import io.skep.control.volume.VolumeLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -189,13 +190,13 @@ final class ServiceCommands {
     }
 
     private static ServiceSpec checked(ClusterState state, String serviceId, ServiceSpec given) {
-        ServiceSpec spec = withDefaults(given);
+        Service current = state.services().get(serviceId);
+        ServiceSpec spec = ProjectBinds.keep(state, withDefaults(given), current);
         ServiceValidation.check(spec);
         VolumeLabels.check(spec);
         BackupLabels.check(spec);
         ShippedFileLabels.check(spec);
         ServiceAliases.check(spec);
-        Service current = state.services().get(serviceId);
         LabelSpelling.check(spec, current);
         MoveLabels.check(spec);
         ComposeBehaviour.check(spec);

@@ -5,6 +5,7 @@ import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ContainerSpec;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.Service;
@@ -179,6 +180,9 @@ public final class DataChanges {
 
     /** Returns the mounts of another stack that differ only in the stack's name, if its services are this stack's. */
     private List<DataChange> asRenamed(List<Use> uses) {
+        if (!isSameProject(uses.getFirst().use().getStack())) {
+            return List.of();
+        }
         List<DataChange> changes = new ArrayList<>();
         for (Use use : uses) {
             String other = use.use().getStack();
@@ -190,7 +194,7 @@ public final class DataChanges {
                             .filter(each -> DisplayFormat.serviceName(each).equals(name))
                             .findFirst()
                             .orElse(null);
-            if (deployed != null && (service == null || !hasSameImage(deployed, service))) {
+            if (deployed != null && service == null) {
                 return List.of();
             }
             DataPlace to = service == null
@@ -201,6 +205,33 @@ public final class DataChanges {
             }
         }
         return changes;
+    }
+
+    /**
+     * Unrelated projects share names such as app and db, and images too. Either stack may lack services of the other,
+     * such as those of a profile.
+     */
+    private boolean isSameProject(String otherStack) {
+        Map<String, Service> others = new HashMap<>();
+        state.services().values().stream()
+                .filter(service -> stackOf(service).equals(otherStack))
+                .forEach(service -> others.put(renamed(DisplayFormat.serviceName(service), otherStack), service));
+        return (nextNames.containsAll(others.keySet()) || others.keySet().containsAll(nextNames))
+                && services.stream().allMatch(service -> {
+                    Service other = others.get(DisplayFormat.serviceName(service));
+                    return other == null || settings(other).equals(settings(service));
+                });
+    }
+
+    /** Returns what tells two applications apart, and does not change with a stack's name. */
+    private static List<Object> settings(Service service) {
+        ContainerSpec container = service.getSpec().getTask().getContainer();
+        return List.of(
+                repository(service),
+                container.getCommandList(),
+                container.getArgsList(),
+                Set.copyOf(container.getEnvList()),
+                Set.copyOf(service.getSpec().getEndpoint().getPortsList()));
     }
 
     private String renamed(String name, String otherStack) {

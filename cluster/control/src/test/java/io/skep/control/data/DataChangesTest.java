@@ -55,6 +55,23 @@ final class DataChangesTest {
     }
 
     @Test
+    void anUnrelatedProjectWithTheSameNamesIsNoRenamedOne() {
+        stack.deployOnB(spec("shop_db", 1, "shop_one"));
+        stack.deployOnB(spec("shop_app", 1));
+        ServiceSpec.Builder otherImage = spec("blog_app", 1);
+        otherImage.getTaskBuilder().getContainerBuilder().setImage("ghost:5");
+        ServiceSpec.Builder otherPassword = spec("blog_db", 1, "blog_one");
+        otherPassword.getTaskBuilder().getContainerBuilder().addEnv("PASSWORD=other");
+
+        assertThat(messages(spec("blog_db", 1, "blog_one"), spec("blog_app", 1)))
+                .hasSize(1);
+        assertThat(messages(spec("blog_db", 1, "blog_one"), otherImage)).isEmpty();
+        assertThat(messages(otherPassword, spec("blog_app", 1))).isEmpty();
+        assertThat(messages(spec("blog_db", 1, "blog_one"), spec("blog_web", 1)))
+                .isEmpty();
+    }
+
+    @Test
     void aMountThatIsDroppedOrCoveredLeavesItsData() {
         stack.deployOnB(spec("shop_db", 1, "shop_one"));
         ServiceSpec.Builder covering = spec("shop_db", 1, "shop_one", "shop_uploads");

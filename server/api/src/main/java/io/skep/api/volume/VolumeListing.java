@@ -141,6 +141,7 @@ final class VolumeListing {
 
     VolumeDetails describe(String name) {
         VolumeRecord volume = state.volumes().get(name);
+        LocalVolume current = current(name, volume);
         return new VolumeDetails(
                 name,
                 volume == null ? VolumeDetails.Kind.LOCAL : kind(volume),
@@ -154,6 +155,9 @@ final class VolumeListing {
                 volume == null ? null : volume.getAmbiguous(),
                 volume == null ? null : Times.of(volume.getMeta().getCreatedAt()),
                 volume == null ? "" : volume.getHostPath(),
+                current.getDriver(),
+                current.getMountpoint(),
+                new TreeMap<>(current.getOptionsMap()),
                 volume == null ? null : new TreeMap<>(volume.getLabelsMap()),
                 activities.on(name),
                 volume == null || !volume.hasHold() ? null : hold(volume),
@@ -163,6 +167,22 @@ final class VolumeListing {
                 copies(name, volume).stream()
                         .map(copy -> describe(copy, volume))
                         .toList());
+    }
+
+    /** Returns the copy that tasks use, or an empty one if there are several or its node has not answered. */
+    private LocalVolume current(String name, @Nullable VolumeRecord volume) {
+        if (volume != null && !volume.getHostPath().isEmpty()) {
+            return LocalVolume.newBuilder()
+                    .setDriver("local")
+                    .setMountpoint(volume.getHostPath())
+                    .build();
+        }
+        List<LocalVolume> found = inventories.values().stream()
+                .filter(inventory ->
+                        volume == null || List.of("", inventory.node().getId()).contains(volume.getNodeId()))
+                .flatMap(inventory -> Stream.ofNullable(inventory.volumes().get(name)))
+                .toList();
+        return found.size() == 1 ? found.getFirst() : LocalVolume.getDefaultInstance();
     }
 
     private static VolumeDetails.Copy describe(Copy copy, @Nullable VolumeRecord volume) {

@@ -40,6 +40,9 @@ public final class TestCluster {
 
     public final ReplicatedTestState world;
     public final Set<String> failingImages = new HashSet<>();
+
+    /** The images whose tasks never start. */
+    public final Set<String> rejectedImages = new HashSet<>();
     /** Checked after every step. */
     public Consumer<ClusterState> invariant = state -> {};
 
@@ -226,12 +229,14 @@ public final class TestCluster {
         if (task.getDesiredStateValue() >= TaskState.SHUTDOWN_VALUE) {
             return TaskState.SHUTDOWN;
         }
+        boolean rejected = rejectedImages.contains(task.getSpec().getContainer().getImage());
         boolean fails = failingImages.contains(task.getSpec().getContainer().getImage());
         return switch (state) {
             case ASSIGNED -> TaskState.ACCEPTED;
             case ACCEPTED -> TaskState.PREPARING;
             case PREPARING -> TaskState.READY;
-            case READY -> task.getDesiredState() == TaskState.READY ? null : TaskState.STARTING;
+            case READY ->
+                task.getDesiredState() == TaskState.READY ? null : rejected ? TaskState.REJECTED : TaskState.STARTING;
             case STARTING -> fails ? TaskState.FAILED : TaskState.RUNNING;
             case RUNNING -> task.getDesiredState() == TaskState.COMPLETE ? TaskState.COMPLETE : null;
             default -> null;

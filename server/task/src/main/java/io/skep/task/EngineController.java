@@ -65,6 +65,8 @@ final class EngineController implements TaskController {
     /** Set once, because the output of a health check may vary, and each new status is a Raft write. */
     private volatile String firstStartStatus = "";
 
+    private volatile String missingCheckStatus = "";
+
     private volatile @Nullable TaskObserver observer;
     private volatile Runnable statusListener = () -> {};
 
@@ -402,8 +404,9 @@ final class EngineController implements TaskController {
         }
         if (ComposeBehaviour.appliesTo(task) && found.record().getState().hasHealth()) {
             executor.networks().announceStarting(task, found);
+            statusListener.run();
         }
-        awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state));
+        awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state) || lacksHealthCheck(state));
         ContainerState started = found.record().getState();
         failIfStoppedAtShutdown(started);
         // A moment in the running state would release dependents, and let a start-first update stop the old task.
@@ -411,20 +414,32 @@ final class EngineController implements TaskController {
             failIfStoppedByUser(started);
             throw started.getExitCode() == 0 ? TaskFailure.completedWhileStarting() : exited(started);
         }
-        if (isUnhealthy(started)) {
+        if (lacksHealthCheck(started)) {
+            if (missingCheckStatus.isEmpty()) {
+                // The check says nothing about the application, and this version may have to stay.
+                announce(found);
+                missingCheckStatus = ExitReasons.healthCheckMissing(started);
+            }
+            throw TaskFailure.waiting(WaitingReason.HEALTH_CHECK_MISSING, missingCheckStatus);
+        } else if (isUnhealthy(started)) {
             throw isInFirstStart(started) ? notHealthyYet(started) : stopUnhealthy(found, started);
         }
         announce(found);
     }
 
+    private boolean lacksHealthCheck(ContainerState state) {
+        return task.getJudged() && MissingHealthCheck.isShownBy(state);
+    }
+
     private boolean isInFirstStart(ContainerState state) {
-        return ComposeBehaviour.appliesTo(task)
-                && Instant.now().isBefore(Times.of(state.getStartedAt()).plus(ComposeBehaviour.FIRST_START));
+        return task.getJudged()
+                || (ComposeBehaviour.appliesTo(task)
+                        && Instant.now().isBefore(Times.of(state.getStartedAt()).plus(ComposeBehaviour.FIRST_START)));
     }
 
     private TaskFailure notHealthyYet(ContainerState state) {
         if (firstStartStatus.isEmpty()) {
-            firstStartStatus = ExitReasons.notHealthyYet(state);
+            firstStartStatus = ExitReasons.notHealthyYet(state, !task.getJudged());
         }
         return TaskFailure.waiting(WaitingReason.HEALTH_CHECK, firstStartStatus);
     }
@@ -543,7 +558,10 @@ final class EngineController implements TaskController {
                     break;
                 }
                 cancellation.check();
-                if (meanwhile == null || isAbandoned()) {
+                if (meanwhile == null && task.getJudged() && isStarting(state)) {
+                    // The result of a single health check causes no event.
+                    var _ = cancellation.wake.tryAcquire(1, TimeUnit.SECONDS);
+                } else if (meanwhile == null || isAbandoned()) {
                     cancellation.wake.acquire();
                 } else {
                     var _ = cancellation.wake.tryAcquire(meanwhile.poll(task), TimeUnit.NANOSECONDS);

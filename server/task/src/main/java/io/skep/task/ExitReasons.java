@@ -20,10 +20,15 @@ final class ExitReasons {
     }
 
     /** Returns the status of a task that is given more time to become healthy. */
-    static String notHealthyYet(ContainerState state) {
+    static String notHealthyYet(ContainerState state, boolean limited) {
         return withLastFailure(
-                TaskErrors.NOT_HEALTHY_YET + ", for at most " + HumanDuration.format(ComposeBehaviour.FIRST_START),
+                TaskErrors.NOT_HEALTHY_YET
+                        + (limited ? ", for at most " + HumanDuration.format(ComposeBehaviour.FIRST_START) : ""),
                 state);
+    }
+
+    static String healthCheckMissing(ContainerState state) {
+        return withLastFailure(TaskErrors.NOT_HEALTHY_YET + ", but the check's program is missing", state);
     }
 
     private static String withLastFailure(String text, ContainerState state) {

@@ -74,6 +74,8 @@ public enum WaitingReason {
     CERTIFICATE(true),
     /** It has started, but its health check has never passed. */
     HEALTH_CHECK(true),
+    /** It has started, but lacks the program of its health check. */
+    HEALTH_CHECK_MISSING(false),
     /** The text comes from a Docker Engine or another release. */
     UNKNOWN(false);
 

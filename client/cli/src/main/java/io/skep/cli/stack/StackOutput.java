@@ -20,7 +20,7 @@ public record StackOutput(CommandContext terminal) {
         if (!failure.log().isEmpty()) {
             PrintWriter err = terminal.err();
             err.println();
-            err.println("Last log lines of service " + failure.failedService() + ":");
+            err.println("Log of service " + failure.failedService() + ":");
             failure.log().forEach(line -> err.println("  " + line));
             err.println();
         }
@@ -43,7 +43,7 @@ public record StackOutput(CommandContext terminal) {
             }
             if (!cause.log().isEmpty()) {
                 err.println();
-                err.println("Last log lines of task " + cause.task() + ":");
+                err.println("Log of task " + cause.task() + ":");
                 cause.log().forEach(line -> err.println("  " + line));
             }
         }

@@ -18,7 +18,7 @@ public final class DeployFailedException extends IOException {
      * @param blocked whether it only waits for another service that did not come up
      * @param why null if it is not available
      * @param task the ID of the task that failed last, or empty
-     * @param log the last lines of that task
+     * @param log the start and the end of that task's log
      */
     public record Failure(
             String service,
@@ -27,6 +27,25 @@ public final class DeployFailedException extends IOException {
             @Nullable Explanation why,
             String task,
             List<String> log) {
+        /** Drops the findings and advice that a rollback has outdated. Why no node took the task still holds. */
+        Failure undone() {
+            List<Explanation.Entry> obstacles = why == null || !task.isEmpty()
+                    ? List.of()
+                    : why.findings().stream()
+                            .filter(finding -> finding.waitingReason() != null
+                                    || !finding.rejections().isEmpty())
+                            .toList();
+            return new Failure(
+                    service,
+                    status,
+                    blocked,
+                    why == null || obstacles.isEmpty()
+                            ? null
+                            : new Explanation(why.kind(), why.id(), why.name(), "before the rollback", obstacles),
+                    task,
+                    log);
+        }
+
         public static String names(List<Failure> failures) {
             return failures.stream().map(Failure::service).collect(Collectors.joining(", "));
         }

@@ -7,6 +7,7 @@ import io.skep.apitypes.stack.StackDeployment.Phase;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.http.PollLoop;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -92,7 +93,11 @@ final class DeploymentWatch {
         } else if (failures.isEmpty() || update.isIn(Phase.SUPERSEDED, Phase.ABANDONED)) {
             throw new IOException(new SafeUpdateFailedException(update, List.of()).getMessage());
         }
-        throw new DeployFailedException("deploy", stack, failures, outcome());
+        throw new DeployFailedException(
+                "deploy",
+                stack,
+                isUndone() ? failures.stream().map(Failure::undone).toList() : failures,
+                outcome());
     }
 
     /** Returns whether the deployment has ended with its changes undone. */
@@ -108,25 +113,25 @@ final class DeploymentWatch {
         return "the stack was rolled back"
                 + (kept.isEmpty()
                         ? ""
-                        : ", except for " + String.join(", ", kept) + ", whose new image may have upgraded its data"
-                                + " (skep stack rollback " + stack + " returns that too)")
+                        : ", except for " + String.join(", ", kept) + ", whose new image may have changed data"
+                                + " (skep stack rollback " + stack + " returns that too, without the data)")
                 + (update.restartError().isEmpty()
-                        ? ""
+                        ? kept.isEmpty() ? "; it runs the previous version" : ""
                         : ", but the previous version did not come up either: " + update.restartError());
     }
 
     private StackDeployment await(Predicate<StackDeployment> done) throws IOException, InterruptedException {
         PollLoop.OutageLimit outage = services.outageLimit();
-        return PollLoop.every(ServiceWaiter.POLL_INTERVAL)
+        return PollLoop.backingOff(Duration.ofMillis(10), 25)
                 .until(_ -> outage.attempt(this::poll).filter(done));
     }
 
-    private StackDeployment poll() throws IOException {
+    StackDeployment poll() throws IOException {
         update = api.call(DeploymentRoutes.INSPECT
                 .at(update.id())
                 .withQuery(new StackDeployment.InspectQuery(String.valueOf(applied))));
         List<ServiceState> unhealthy = List.of();
-        if (update.plain()) {
+        if (update.plain() && !update.isIn(Phase.WAITING, Phase.PREPARING)) {
             reportChanges();
             unhealthy = services.poll(plan == null ? update.services() : plan.serviceNames());
         } else if (!update.finished()) {
@@ -134,6 +139,9 @@ final class DeploymentWatch {
                     .filter(line -> !update.notes().contains(line))
                     .filter(reported::add)
                     .forEach(line -> waiting.status().accept(stack + ": " + line));
+            if (update.isIn(Phase.STARTING, Phase.RESTARTING)) {
+                services.printLogs();
+            }
         }
         // Look at once, because the rollback replaces or removes what has failed.
         if (failures.isEmpty() && !update.failedService().isEmpty()) {

@@ -30,7 +30,7 @@ public final class SafeUpdateFailedException extends IOException {
         return update.failedService();
     }
 
-    /** Returns the last lines of the task that failed, if any. */
+    /** Returns the start and the end of the log of the task that failed, if any. */
     public List<String> log() {
         return log;
     }

@@ -1,19 +1,13 @@
 package io.skep.compose.deploy;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.skep.apitypes.stack.DeploymentProgress;
 import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.status.Explanation;
 import io.skep.apitypes.status.StatusRoutes;
-import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
-import io.skep.http.ApiRequest;
 import io.skep.http.PollLoop;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,10 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceWaiter {
     static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration UNREACHABLE_MAX = Duration.ofSeconds(60);
-    private static final Duration LOG_TIMEOUT = Duration.ofSeconds(15);
-    private static final int LOG_LINES = 20;
+
     private static final int EXPLAINED_MAX = 10;
-    private static final int FRAME_HEADER_BYTES = 8;
 
     /** Describes services as {@code GET /skep/stacks/{name}/progress} does. */
     @FunctionalInterface
@@ -42,6 +34,7 @@ public final class ServiceWaiter {
     private final StackDeployer.Waiting waiting;
     private final Source source;
     private final Instant deadline;
+    private final AwaitedLogs logs;
     private final Map<String, String> statuses = new HashMap<>();
     private String since = "";
 
@@ -59,6 +52,7 @@ public final class ServiceWaiter {
         this.api = api;
         this.waiting = waiting;
         this.source = source;
+        this.logs = new AwaitedLogs(api, waiting);
         this.deadline = waiting.clock().instant().plus(waiting.timeout());
     }
 
@@ -84,6 +78,10 @@ public final class ServiceWaiter {
 
     /** Prints the statuses that have changed, and returns the services that are not healthy. */
     List<ServiceState> poll(List<String> names) throws IOException {
+        return unhealthy(pollAll(names));
+    }
+
+    List<ServiceState> pollAll(List<String> names) throws IOException {
         List<ServiceState> services = report(names).services();
         for (ServiceState service : services) {
             String status = service.status();
@@ -91,6 +89,16 @@ public final class ServiceWaiter {
                 waiting.status().accept(service.name() + ": " + status);
             }
         }
+        logs.print(() -> unhealthy(services));
+        return services;
+    }
+
+    /** Prints the logs of the stack's services that are not healthy, without their statuses. */
+    void printLogs() {
+        logs.print(() -> unhealthy(report(List.of()).services()));
+    }
+
+    private static List<ServiceState> unhealthy(List<ServiceState> services) {
         return services.stream().filter(service -> !service.problem().isEmpty()).toList();
     }
 
@@ -147,30 +155,7 @@ public final class ServiceWaiter {
         }
     }
 
-    /** Returns the last lines of a task's log, if it has run. */
     List<String> log(String taskId) {
-        try {
-            JsonView task = taskId.isEmpty() ? JsonView.EMPTY : api.find("/tasks/" + taskId);
-            if (!DeployedService.state(task).matches("running|failed|complete|shutdown")) {
-                return List.of();
-            }
-            byte[] stream =
-                    api.download(ApiRequest.get("/tasks/" + taskId + "/logs?stdout=1&stderr=1&tail=" + LOG_LINES)
-                            .withTimeout(LOG_TIMEOUT));
-            byte[] text = task.flag("Spec", "ContainerSpec", "TTY") ? stream : withoutFrames(stream);
-            return new String(text, UTF_8).lines().toList();
-        } catch (IOException e) {
-            return List.of("(failed to read the log: " + e.getMessage() + ")");
-        }
-    }
-
-    private static byte[] withoutFrames(byte[] stream) {
-        ByteArrayOutputStream text = new ByteArrayOutputStream();
-        for (int at = 0; at + FRAME_HEADER_BYTES <= stream.length; ) {
-            int length = Math.clamp(ByteBuffer.wrap(stream).getInt(at + 4), 0, stream.length - at - FRAME_HEADER_BYTES);
-            text.write(stream, at + FRAME_HEADER_BYTES, length);
-            at += FRAME_HEADER_BYTES + length;
-        }
-        return text.toByteArray();
+        return new TaskLogReader(api).startAndEnd(taskId);
     }
 }

@@ -164,6 +164,7 @@ final class DirectDeployer {
     /** A change must have failed and replaced something that worked, and none may have begun to migrate data. */
     private boolean isSafeToUndo(Map<String, DeployedService> before, List<Failure> failures) throws IOException {
         Map<String, DeployedService> now = DeployedService.list(api, plan.name());
+        boolean hasData = now.values().stream().anyMatch(DirectDeployer::hasData);
         boolean caused = false;
         boolean worked = false;
         for (ServiceStep step : plan.changedServices()) {
@@ -172,7 +173,7 @@ final class DirectDeployer {
             DeployedService current = now.get(step.name());
             if ((failed && step.keepsFailedUpdate())
                     || (current != null && isRunningJob(current))
-                    || (!failed && old != null && current != null && mayHaveUpgradedData(old, current))) {
+                    || (hasData && old != null && current != null && mayHaveRunNewImage(old, current))) {
                 return false;
             }
             caused |= failed;
@@ -193,13 +194,18 @@ final class DirectDeployer {
                 : service.tasks().stream().anyMatch(task -> state(task).equals("running"));
     }
 
-    private static boolean mayHaveUpgradedData(DeployedService old, DeployedService current) {
-        JsonView container = current.spec().at(TASK, CONTAINER);
-        return !current.isJob()
-                && !container.text("Image").equals(old.spec().text(TASK, CONTAINER, "Image"))
-                && container.list("Mounts").stream()
-                        .anyMatch(mount ->
-                                !mount.flag("ReadOnly") && !mount.text("Source").isEmpty());
+    private static boolean mayHaveRunNewImage(DeployedService old, DeployedService current) {
+        String image = current.spec().text(TASK, CONTAINER, "Image");
+        return !image.equals(old.spec().text(TASK, CONTAINER, "Image"))
+                && current.tasks().stream()
+                        .anyMatch(task -> task.text("Spec", CONTAINER, "Image").equals(image)
+                                && state(task).matches("starting|running|failed|complete|shutdown|orphaned"));
+    }
+
+    private static boolean hasData(DeployedService service) {
+        return service.spec().at(TASK, CONTAINER).list("Mounts").stream()
+                .anyMatch(mount ->
+                        !mount.flag("ReadOnly") && !mount.text("Source").isEmpty());
     }
 
     private static String label(ServiceStep step, SkepLabel label) {

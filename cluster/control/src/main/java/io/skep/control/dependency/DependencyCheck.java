@@ -149,6 +149,7 @@ public final class DependencyCheck {
                 || (condition == Condition.SERVICE_STARTED
                         && task.getStatus().getState() == TaskState.STARTING
                         && (TaskWaits.waitsFor(task, WaitingReason.HEALTH_CHECK)
+                                || TaskWaits.waitsFor(task, WaitingReason.HEALTH_CHECK_MISSING)
                                 || (error.isEmpty()
                                         && !test.isEmpty()
                                         && !test.getFirst().equals("NONE"))));

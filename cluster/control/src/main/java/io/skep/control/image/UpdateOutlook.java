@@ -139,7 +139,8 @@ public record UpdateOutlook(
             return new UpdateOutlook(State.UPDATING, "", "");
         }
         boolean failed = watched.updateTo(image)
-                .filter(update -> update.getPhase() == StackUpdate.Phase.ROLLED_BACK)
+                .filter(update -> update.getPhase() == StackUpdate.Phase.ROLLED_BACK
+                        || update.getPhase() == StackUpdate.Phase.FAILED)
                 .isPresent();
         return new UpdateOutlook(State.SKIPPED, image, failed ? "it failed before" : "it was tried before");
     }

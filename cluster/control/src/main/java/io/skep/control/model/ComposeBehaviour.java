@@ -21,8 +21,14 @@ import org.jspecify.annotations.Nullable;
  * part of the task spec, so adding it restarts nothing.
  */
 public final class ComposeBehaviour {
-    /** How long a task that has never been healthy may fail its health check. Compose never stops a container. */
+    /**
+     * How long a task that has never been healthy may fail its health check, unless it is one of the
+     * {@link JudgedTasks}. Compose never stops a container.
+     */
     public static final Duration FIRST_START = TaskPorts.STARTUP_MAX;
+
+    /** The longest timeout of a deployment. */
+    private static final Duration JUDGED_START = Duration.ofDays(1);
 
     /** A task that exits later than this is a worker or a loop, which relies on being restarted. */
     private static final Duration SETUP_MAX = Duration.ofMinutes(30);
@@ -124,16 +130,18 @@ public final class ComposeBehaviour {
     }
 
     /**
-     * Returns the task to send to a node. One that does not know the label gets {@link #FIRST_START} as the start
+     * Returns the task to send to a node. One that does not know its limit for a first start gets that as the start
      * period of the service's health check. That of an image is unknown here, and may have a longer one.
      */
     public static Task forNode(Task task, @Nullable Node node) {
         HealthConfig check = task.getSpec().getContainer().getHealthcheck();
+        Duration limit = task.getJudged() ? JUDGED_START : FIRST_START;
         if (check.getTestCount() < 2
                 || !appliesTo(task)
                 || node == null
-                || NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS
-                || ProtoTimes.duration(check.getStartPeriod()).compareTo(FIRST_START) >= 0) {
+                || NodeCapabilities.featureLevel(node)
+                        >= (task.getJudged() ? FeatureLevel.DATA_ACTIVITIES : FeatureLevel.OBSERVED_APPS)
+                || ProtoTimes.duration(check.getStartPeriod()).compareTo(limit) >= 0) {
             return task;
         }
         Task.Builder patient = task.toBuilder();
@@ -142,7 +150,7 @@ public final class ComposeBehaviour {
                 .getHealthcheckBuilder()
                 .getStartPeriodBuilder()
                 .clear()
-                .setSeconds(FIRST_START.toSeconds());
+                .setSeconds(limit.toSeconds());
         return patient.build();
     }
 }

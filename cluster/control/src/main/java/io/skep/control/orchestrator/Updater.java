@@ -9,14 +9,17 @@ import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.RenamedVolumes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.UpdateConfig;
@@ -53,12 +56,18 @@ import org.jspecify.annotations.Nullable;
  * <p>For stop-first, the new task is created with desired state READY, and {@link RestartSupervisor} starts it once the
  * old one has stopped. For start-first, the old task is stopped once the new one runs; this is checked for every slot,
  * even if its update was abandoned in the meantime.
+ *
+ * <p>While a deployment judges the service, a failed task does not pause the update, unless the service has its own
+ * policy. It only holds back the other slots, until a replacement has lasted for the monitor period.
  */
 public final class Updater implements Loop {
     static final Duration MONITOR_DEFAULT = Duration.ofSeconds(5);
 
     /** How long a new task must run before the next slot is updated, so that a crash at startup is noticed first. */
     static final Duration STARTUP_CHECK_DELAY = Duration.ofSeconds(1);
+
+    /** The end of a deployment and the age of a task cause no event for an update that is held back. */
+    private static final Duration RECOVERY_CHECK_INTERVAL = Duration.ofMillis(500);
 
     private final Slots slots;
     private final RestartSupervisor restarts;
@@ -273,6 +282,21 @@ public final class Updater implements Loop {
                         || DependencyStartup.excuses(state, service, ended, now));
     }
 
+    /** Returns whether a deployment decides about the failures of a service's new tasks. */
+    private static boolean isJudged(ClusterState state, Service service) {
+        StackUpdate deployment = StackUpdates.active(state, service);
+        String name = DisplayFormat.serviceName(service);
+        UpdateConfig config = isRollingBack(service)
+                ? service.getSpec().getRollback()
+                : service.getSpec().getUpdate();
+        // A spec cannot tell an explicit "pause" from the default, so the request lists those services.
+        return deployment != null
+                && deployment.getAppliedList().contains(name)
+                && !deployment.getRequest().getKeepFailedServicesList().contains(name)
+                && config.getFailureAction() == FailureAction.PAUSE
+                && config.getMaxFailureRatio() == 0;
+    }
+
     private static boolean isRunnable(Task task) {
         return task.getDesiredStateValue() <= TaskState.RUNNING_VALUE;
     }
@@ -358,6 +382,10 @@ public final class Updater implements Loop {
         private final Set<String> toCheck = new LinkedHashSet<>();
         private final List<Instant> pausesUntil = new ArrayList<>();
         private final Set<String> failures = new LinkedHashSet<>();
+
+        /** The slots whose new task failed during a deployment, with the ID of that task. */
+        private final Map<SlotKey, String> recovering = new LinkedHashMap<>();
+
         private @Nullable Instant lastDone;
         private boolean hadTurn;
 
@@ -417,6 +445,13 @@ public final class Updater implements Loop {
                         && !TaskFreshness.isDirty(state, service, newest)) {
                     resume(state, now, key, newest);
                 }
+                if (isJudged(state, service)) {
+                    tasks.stream()
+                            .filter(task -> TaskStates.terminatedOnItsOwn(task)
+                                    && !TaskStates.createdAt(task).isBefore(startedAt)
+                                    && !TaskFreshness.isDirty(state, service, task))
+                            .forEach(task -> recordFailure(state, task, now));
+                }
             }
         }
 
@@ -455,10 +490,44 @@ public final class Updater implements Loop {
                     pausesUntil.add(changedAt.plus(pause));
                 }
             } else if (TaskStates.terminatedOnItsOwn(task)
-                    && !changedAt.isAfter(TaskStates.createdAt(task).plus(monitor))
-                    && !isExcused(state, task, now)) {
-                failures.add(task.getId());
+                    && !changedAt.isAfter(TaskStates.createdAt(task).plus(monitor))) {
+                recordFailure(state, task, now);
             }
+        }
+
+        private void recordFailure(ClusterState state, Task task, Instant now) {
+            Service service = state.services().get(task.getServiceId());
+            if (service == null) {
+                return;
+            } else if (!isJudged(state, service)) {
+                if (!isExcused(state, task, now)) {
+                    failures.add(task.getId());
+                }
+            } else if (!ComposeBehaviour.hasFinished(service, task)) {
+                recovering.put(SlotKey.of(service, task), task.getId());
+            }
+        }
+
+        /** Watches the replacement of a failed task, and returns whether its slot no longer holds the update back. */
+        private boolean hasRecovered(ClusterState state, Instant now, Service service, SlotKey key, String failedId) {
+            List<Task> tasks = slots.tasks(state, key);
+            if (tasks.stream().allMatch(task -> task.getDesiredState() == TaskState.REMOVE)
+                    || (TaskStates.isGlobal(service) && !mayHaveTask(state, service, key))
+                    || tasks.stream()
+                            .anyMatch(task -> ComposeBehaviour.hasFinished(service, task)
+                                    && !TaskFreshness.isDirty(state, service, task))) {
+                return true;
+            }
+            Task replacement = upToDate(state, service, tasks);
+            if (replacement == null) {
+                if (!isJudged(state, service)) {
+                    failures.add(failedId);
+                }
+                return false;
+            }
+            boolean runs = replacement.getStatus().getState() == TaskState.RUNNING;
+            updated.putIfAbsent(replacement.getId(), runs ? TaskStates.statusTime(replacement) : Instant.MAX);
+            return runs && !TaskStates.statusTime(replacement).plus(monitor).isAfter(now);
         }
 
         /** Observes a task change; returns whether it affects this update. */
@@ -481,9 +550,8 @@ public final class Updater implements Loop {
             } else if (TaskStates.terminatedOnItsOwn(after)
                     && !TaskStates.isTerminal(before)
                     && isRunnable(before)
-                    && (runsSince.equals(Instant.MAX) || !at.isAfter(runsSince.plus(monitor)))
-                    && !isExcused(state, after, at)) {
-                failures.add(id);
+                    && (runsSince.equals(Instant.MAX) || !at.isAfter(runsSince.plus(monitor)))) {
+                recordFailure(state, after, at);
                 return true;
             }
             return matters;
@@ -494,6 +562,9 @@ public final class Updater implements Loop {
             wake = null;
             boolean firstTurn = !hadTurn;
             hadTurn = true;
+            recovering
+                    .entrySet()
+                    .removeIf(slot -> hasRecovered(transaction.state(), now, service, slot.getKey(), slot.getValue()));
             if (exceedsFailureRatio()) {
                 applyFailureAction(transaction, now, service);
                 return true;
@@ -504,6 +575,10 @@ public final class Updater implements Loop {
             toCheck.clear();
             if (!constrain(transaction, service)) {
                 wake = now;
+                return false;
+            }
+            if (!recovering.isEmpty()) {
+                wake = now.plus(RECOVERY_CHECK_INTERVAL);
                 return false;
             }
             pausesUntil.removeIf(until -> !until.isAfter(now));

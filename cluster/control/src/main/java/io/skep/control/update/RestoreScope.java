@@ -45,6 +45,15 @@ final class RestoreScope {
         }
         update.clearUnrestoredPaths().clearNeighbourIds();
         paths.stream().limit(NAMED_MAX + 1).forEach(update::addUnrestoredPaths);
+        neighbours(state, update.getStack(), services)
+                .map(Service::getId)
+                .distinct()
+                .limit(NAMED_MAX + 1)
+                .forEach(update::addNeighbourIds);
+    }
+
+    /** Returns the services with data in other stacks that some services depend on or share a network with. */
+    static Stream<Service> neighbours(ClusterState state, String stack, List<Service> services) {
         Set<String> networks =
                 services.stream().flatMap(service -> networks(state, service)).collect(Collectors.toSet());
         Stream<Service> needed =
@@ -52,14 +61,10 @@ final class RestoreScope {
         Stream<Service> near = state.services().values().stream()
                 .filter(other -> networks(state, other).anyMatch(networks::contains))
                 .sorted(Comparator.comparing(DisplayFormat::serviceName));
-        Stream.concat(needed, near)
-                .filter(other -> !StackUpdates.stackOf(other).equals(update.getStack())
+        return Stream.concat(needed, near)
+                .filter(other -> !StackUpdates.stackOf(other).equals(stack)
                         && !TaskStates.isJob(other)
-                        && writable(state, other).findAny().isPresent())
-                .map(Service::getId)
-                .distinct()
-                .limit(NAMED_MAX + 1)
-                .forEach(update::addNeighbourIds);
+                        && writable(state, other).findAny().isPresent());
     }
 
     private static Stream<Mount> writable(ClusterState state, Service service) {
@@ -97,7 +102,7 @@ final class RestoreScope {
                         + (neighbours.isEmpty() ? "any" : "any other") + " data outside the stack");
     }
 
-    private static String list(List<String> names) {
+    static String list(List<String> names) {
         return String.join(", ", names.subList(0, Math.min(names.size(), NAMED_MAX)))
                 + (names.size() > NAMED_MAX ? ", ..." : "");
     }

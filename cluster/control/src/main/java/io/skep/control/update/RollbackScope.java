@@ -9,7 +9,6 @@ import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.ContainerSpec;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
@@ -20,13 +19,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Predicate;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides what a plain deployment returns to if it fails, and how much of it. It has no copy of the data to rely on.
- */
+/** Decides what a deployment returns to if it fails, and how much of it. */
 final class RollbackScope {
     /** A service that is down later than this is no longer blamed on the deployment. */
     private static final Duration UNPROVEN_MAX = Duration.ofDays(1);
@@ -43,13 +40,19 @@ final class RollbackScope {
 
     /** Skips the preceding deployments that never came up, and rules out a rollback to a version that does not work. */
     void chooseTarget(Instant now) {
+        if (services(update.getServicesList()).noneMatch(this::works)) {
+            update.getRequestBuilder().setKeepFailed(true);
+        }
         Map<String, Service> previous = UpdateRecords.byName(update.getPreviousList());
         for (StackUpdate earlier :
                 StackUpdates.history(state, update.getStack()).reversed()) {
             if (StackUpdates.isEdit(earlier)) {
                 continue;
             }
-            if (update.getFirst() || !isUnproven(earlier, now) || !mayUndo(earlier)) {
+            if (update.getFirst()
+                    || !isUnproven(earlier, now)
+                    || !mayUndo(earlier)
+                    || (!update.getRequest().getKeepFailed() && new DataExposure(state, earlier).isPossible())) {
                 break;
             }
             update.setReplaces(earlier.getReplaces());
@@ -62,9 +65,6 @@ final class RollbackScope {
             }
         }
         update.clearPrevious().addAllPrevious(previous.values());
-        if (services(update.getServicesList()).noneMatch(this::works)) {
-            update.getRequestBuilder().setKeepFailed(true);
-        }
     }
 
     private boolean mayUndo(StackUpdate earlier) {
@@ -92,7 +92,10 @@ final class RollbackScope {
 
     /** Records what stays after a failure, and returns whether anything is rolled back. */
     boolean limit() {
+        List<String> exposed = update.getAppliedCount() == 0 ? List.of() : exposedServices();
         if (update.getRequest().getKeepFailed()) {
+            // The owner has to know this before a rollback.
+            update.setKeptReason(exposed.isEmpty() ? "" : upgradeReason(exposed));
             return false;
         }
         String failed = update.getFailedService();
@@ -108,43 +111,64 @@ final class RollbackScope {
                 && update.getRequest().getKeepFailedServicesList().contains(failed)) {
             boolean continues = service.getSpec().getUpdate().getFailureAction() == UpdateConfig.FailureAction.CONTINUE;
             update.setKeptReason("service " + failed + " has the failure_action " + (continues ? "continue" : "pause"));
+        } else if (!exposed.isEmpty() && !canStayAlone(exposed)) {
+            update.setKeptReason(upgradeReason(exposed));
         }
         if (!update.getKeptReason().isEmpty()) {
             return false;
         }
-        update.getPreviousList().stream()
-                .filter(this::mayHaveUpgradedData)
-                .map(DisplayFormat::serviceName)
-                .toList()
-                .forEach(update::addKeptServices);
+        update.addAllKeptServices(exposed);
         return true;
     }
 
-    /** Returns the name of a changed job that a rollback would interrupt, or null. */
+    /** Returns whether a rollback may go on. A new image may have started since {@link #limit}. */
+    boolean confirm() {
+        List<String> exposed = update.getCancelled() ? List.of() : exposedServices();
+        if (update.getKeptServicesList().containsAll(exposed)) {
+            return true;
+        }
+        update.clearKeptServices().setKeptReason(upgradeReason(exposed));
+        return false;
+    }
+
+    /** Returns the services that a partial rollback must not remove, because the kept images may need them. */
+    Set<String> neededServices() {
+        Set<String> needed = new UpdateOrder(state, update.build(), health).dependencies(update.getKeptServicesList());
+        services(update.getKeptServicesCount() == 0 ? List.of() : update.getAppliedList())
+                .filter(service -> !TaskStates.isJob(service) && health.isUp(service))
+                .map(DisplayFormat::serviceName)
+                .filter(name -> !name.equals(update.getFailedService()))
+                .forEach(needed::add);
+        return needed;
+    }
+
+    private List<String> exposedServices() {
+        return new DataExposure(state, update.build()).exposedServices();
+    }
+
+    /** Undoing the rest helps only if these services work. Otherwise it could take the database from a migration. */
+    private boolean canStayAlone(List<String> exposed) {
+        return !update.getProtectsData()
+                && !Set.copyOf(exposed).containsAll(update.getAppliedList())
+                && services(exposed).filter(health::isHealthy).count() == exposed.size();
+    }
+
+    private String upgradeReason(List<String> exposed) {
+        return "a new image may have changed data" + (update.getProtectsData() ? " in another stack" : "")
+                + ", which the previous image of " + RestoreScope.list(exposed) + " may be unable to read";
+    }
+
+    /** Returns the name of a changed job that a rollback would interrupt without restoring its data, or null. */
     @Nullable
     String runningJob() {
         return services(update.getAppliedList())
-                .filter(service -> TaskStates.isJob(service)
+                .filter(service -> !update.getProtectsData()
+                        && TaskStates.isJob(service)
                         && !service.hasSchedule()
-                        && hasNewTask(service, task -> task == TaskState.RUNNING))
+                        && hasStartedNewTask(service))
                 .map(DisplayFormat::serviceName)
                 .findFirst()
                 .orElse(null);
-    }
-
-    /** The old image may be unable to read what a new one has written, even while that is still starting. */
-    private boolean mayHaveUpgradedData(Service previous) {
-        String name = DisplayFormat.serviceName(previous);
-        Service service = state.services().byName(name);
-        if (service == null || TaskStates.isJob(service) || name.equals(update.getFailedService())) {
-            return false;
-        }
-        ContainerSpec container = service.getSpec().getTask().getContainer();
-        return !container
-                        .getImage()
-                        .equals(previous.getSpec().getTask().getContainer().getImage())
-                && writesData(service)
-                && hasNewTask(service, task -> task == TaskState.STARTING || task == TaskState.RUNNING);
     }
 
     private boolean awaitsData(Service service) {
@@ -160,10 +184,11 @@ final class RollbackScope {
                 .anyMatch(data -> data.outlivesTask(service.getSpec()) && !data.isEphemeral());
     }
 
-    private boolean hasNewTask(Service service, Predicate<TaskState> matches) {
+    private boolean hasStartedNewTask(Service service) {
         return state.tasksOfService(service.getId()).stream()
                 .anyMatch(task -> TaskStates.isDesired(task)
-                        && matches.test(task.getStatus().getState())
+                        && (task.getStatus().getState() == TaskState.STARTING
+                                || task.getStatus().getState() == TaskState.RUNNING)
                         && !TaskFreshness.isDirty(state, service, task));
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.job.RunProgress;
 import io.skep.control.model.ComposeBehaviour;
@@ -11,6 +12,7 @@ import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.model.TaskWaits;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.orchestrator.Updater;
 import io.skep.store.ClusterState;
@@ -35,6 +37,7 @@ import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What the tasks of one service show at one moment of a deployment. {@link StackHealth} adds the other services. */
 final class ServiceVerdict {
@@ -43,6 +46,9 @@ final class ServiceVerdict {
 
     /** A task that opens its ports late has to outlast that too. */
     private static final Duration LISTENING_MIN = Duration.ofSeconds(3);
+
+    /** How long a server may take to start if nothing shows when it is ready. */
+    private static final Duration UNOBSERVED_START = Duration.ofMinutes(1);
 
     private final ClusterState state;
     private final StackUpdate update;
@@ -140,9 +146,39 @@ final class ServiceVerdict {
                 .orElse(Instant.MIN);
     }
 
+    /** Returns until when it may be starting unnoticed: it has no health check, and at most a Unix or UDP socket. */
+    Instant unobservedUntil() {
+        return newest.stream()
+                .filter(task -> good
+                        && !TaskStates.isJob(service)
+                        && TaskStates.isServing(task)
+                        && !HealthChecks.isDeclared(task.getSpec())
+                        && ports.listensNowhere(task)
+                        && !TaskStates.statusTime(task).isBefore(ProtoTimes.instant(update.getSince())))
+                .map(task -> TaskStates.statusTime(task)
+                        .plus(UNOBSERVED_START)
+                        .plus(HealthChecks.startPeriod(task.getSpec())))
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.MIN);
+    }
+
+    /** Returns a task of the present version that has started, but has neither become healthy nor completed. */
+    Optional<Task> unfinished() {
+        return newest.stream()
+                .filter(task -> TaskStates.isDesired(task)
+                        && !isOutdated(task)
+                        && (task.getStatus().getState() == TaskState.STARTING
+                                || (TaskStates.isJob(service)
+                                        && task.getStatus().getState() == TaskState.RUNNING)))
+                .findFirst();
+    }
+
     /** Returns whether it is on its way up: nothing has failed, and a node is at work on it. */
     boolean isStarting() {
-        if (good || !crashes.isEmpty() || hasFailedUpdate()) {
+        if (good
+                || !crashes.isEmpty()
+                || hasFailedUpdate()
+                || withoutHealthCheck().isPresent()) {
             return false;
         }
         boolean betweenBatches = isUpdating() && isUp() && withoutPorts().isEmpty();
@@ -175,11 +211,16 @@ final class ServiceVerdict {
     boolean hasGivenUp() {
         return TaskStates.isJob(service)
                 ? RunProgress.of(state, service).state() == JobRun.State.FAILED
-                : newest.stream()
+                : Stream.concat(newest.stream(), crashes.stream().filter(this::leavesOldTask))
                         .anyMatch(task -> !TaskStates.isDesired(task)
                                 && TaskStates.terminatedOnItsOwn(task)
                                 && !hasCompleted(task)
                                 && !isOutdated(task));
+    }
+
+    /** With start-first, the old task keeps a slot whose new one is not restarted. */
+    private boolean leavesOldTask(Task crashed) {
+        return newest.stream().anyMatch(task -> slot(task).equals(slot(crashed)) && isOutdated(task));
     }
 
     /** Returns the task that failed last in this phase, or else one that failed earlier and still has its slot. */
@@ -204,6 +245,13 @@ final class ServiceVerdict {
     Optional<Task> withoutPorts() {
         return newest.stream()
                 .filter(task -> TaskStates.isServing(task) && !isOutdated(task) && !ports.areOpen(task))
+                .findFirst();
+    }
+
+    /** Returns a task of the present version that lacks the program of its health check. */
+    Optional<Task> withoutHealthCheck() {
+        return newest.stream()
+                .filter(task -> TaskWaits.waitsFor(task, WaitingReason.HEALTH_CHECK_MISSING) && !isOutdated(task))
                 .findFirst();
     }
 

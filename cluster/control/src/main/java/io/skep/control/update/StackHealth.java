@@ -11,6 +11,7 @@ import io.skep.control.model.HealthChecks;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.MountData;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -140,14 +141,23 @@ final class StackHealth {
         Optional<Task> failure = verdict.lastFailure();
         Optional<Task> waiting = verdict.waiting();
         Optional<Task> withoutPorts = verdict.withoutPorts();
-        boolean ended = verdict.hasFailedUpdate() || verdict.hasGivenUp();
+        Optional<Task> unchecked = verdict.withoutHealthCheck();
+        boolean ended = verdict.hasFailedUpdate() || verdict.hasGivenUp() || unchecked.isPresent();
         boolean failed = ended || (failure.isPresent() && keepsFailing(verdict, failure.get(), all));
         // Without a copy, turning back could cut off another service in the middle of its migration.
         boolean fatal = failed
                 && (update.getProtectsData()
                         || update.getPhase() != Phase.STARTING
                         || !othersReadyAt(service, all).equals(Instant.MAX));
-        if (withoutPorts.isPresent() && !failed) {
+        if (unchecked.isPresent()) {
+            return new Problem(
+                    ProblemCode.NOT_READY,
+                    fatal,
+                    name,
+                    "did not start: " + error(unchecked.get())
+                            + "; use a program that the image has, or set a start_period if the container installs it",
+                    unchecked.get().getId());
+        } else if (withoutPorts.isPresent() && !failed) {
             return new Problem(
                     ProblemCode.NOT_LISTENING,
                     false,
@@ -174,11 +184,33 @@ final class StackHealth {
 
     private boolean keepsFailing(ServiceVerdict verdict, Task last, List<ServiceVerdict> all) {
         Instant ready = DependencyStartup.readyAt(state, update, verdict.service(), now);
-        if (ComposeBehaviour.hasExitedWithoutPolicy(last) && verdict.crashesSince(ready) > 0) {
+        if (ComposeBehaviour.hasExitedWithoutPolicy(last)
+                && !ComposeBehaviour.appliesTo(last)
+                && verdict.crashesSince(ready) > 0) {
             return true;
         }
         return verdict.crashesSince(ready) >= StackUpdates.CRASHES_MAX
-                && verdict.crashesSince(othersReadyAt(verdict.service(), all)) >= StackUpdates.CRASHES_MAX;
+                && verdict.crashesSince(othersReadyAt(verdict.service(), all)) >= StackUpdates.CRASHES_MAX
+                && (last.getStatus().getState() == TaskState.REJECTED
+                        || all.stream().noneMatch(other -> mayHaveAwaited(verdict.service(), last, other)));
+    }
+
+    /** Returns whether a task may have exited because a database that Skep cannot observe was still starting. */
+    private boolean mayHaveAwaited(Service service, Task exited, ServiceVerdict other) {
+        Service server = other.service();
+        return TaskStates.statusTime(exited).isBefore(other.unobservedUntil())
+                && !DependencyStartup.needed(state, server).contains(service)
+                && (DependencyStartup.needed(state, service).contains(server)
+                        || DataExposure.sharesMount(service, server)
+                        || MountData.of(state, server).stream().anyMatch(MountData::isWritableData));
+    }
+
+    /** Returns the ID of the task whose log may explain a problem at the end of a deployment, or an empty string. */
+    String blamedTask(Problem problem) {
+        Service service = state.services().byName(problem.service());
+        return service == null || !problem.taskId().isEmpty()
+                ? problem.taskId()
+                : verdict(service).unfinished().map(Task::getId).orElse("");
     }
 
     /**

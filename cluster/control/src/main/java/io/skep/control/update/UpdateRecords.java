@@ -113,9 +113,10 @@ public final class UpdateRecords {
             return;
         }
         boolean succeeded = update.getPhase() == Phase.SUCCEEDED;
-        // The terminal that follows a plain deployment shows its failure, and findings report a version that stays.
+        // The terminal that follows a plain deployment shows its failure.
         boolean unnoticed = !update.getRequest().getPlain()
-                || (update.getRequest().getDetached() && update.getPhase() == Phase.ROLLED_BACK);
+                || (update.getRequest().getDetached()
+                        && (update.getPhase() == Phase.ROLLED_BACK || update.getPhase() == Phase.FAILED));
         if (succeeded ? update.getRequest().getAnnounce() : unnoticed && !update.getCancelled()) {
             ClusterState state = transaction.state();
             NotificationOutbox.post(

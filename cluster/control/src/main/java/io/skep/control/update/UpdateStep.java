@@ -250,7 +250,7 @@ final class UpdateStep {
             UpdateRecords.finish(transaction, now, next.addAllNotes(health.portWarnings(services)), Phase.SUCCEEDED);
         } else if (problem != null
                 && ((problem.fatal() && !awaitsJob()) || exceeds(timeout().plus(held)))) {
-            next.setFailedService(problem.service()).setFailedTaskId(problem.taskId());
+            next.setFailedService(problem.service()).setFailedTaskId(health.blamedTask(problem));
             fail(describe(problem));
         } else if (exceeds(timeout().plus(held))) {
             fail("its services wait for each other (timed out after "
@@ -262,7 +262,7 @@ final class UpdateStep {
 
     /** Without a copy of the data, a job must not be stopped halfway. */
     private boolean awaitsJob() {
-        return update.getRequest().getPlain() && new RollbackScope(state, next, health).runningJob() != null;
+        return new RollbackScope(state, next, health).runningJob() != null;
     }
 
     private void revert() {
@@ -275,9 +275,13 @@ final class UpdateStep {
                                     .abs()
                                     .compareTo(DIAGNOSIS_TIME)
                             >= 0) {
+                RollbackScope scope = new RollbackScope(state, next, health);
+                if (!scope.confirm()) {
+                    UpdateRecords.finish(transaction, now, next, Phase.FAILED);
+                    return;
+                }
                 RestoreScope.record(state, next);
-                Set<String> needed = new UpdateOrder(state, update, health).dependencies(update.getKeptServicesList());
-                leader.specs().restore(transaction, now, update, needed);
+                leader.specs().restore(transaction, now, update, scope.neededServices());
                 // Another change may supersede this deployment before it finishes.
                 update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));
                 enter(Phase.RESTARTING);
@@ -377,7 +381,8 @@ final class UpdateStep {
     }
 
     private void fail(String error) {
-        if (update.getRequest().getPlain() && !new RollbackScope(state, next, health).limit()) {
+        if ((update.getRequest().getPlain() || update.getPhase() == Phase.STARTING)
+                && !new RollbackScope(state, next, health).limit()) {
             UpdateRecords.finish(transaction, now, next.setError(error), Phase.FAILED);
         } else {
             UpdateRecords.fail(transaction, now, next, error);

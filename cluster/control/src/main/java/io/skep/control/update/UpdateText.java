@@ -68,8 +68,7 @@ public final class UpdateText {
             lines.add("it was not rolled back, because " + update.getKeptReason());
         }
         update.getKeptServicesList()
-                .forEach(name ->
-                        lines.add("service " + name + " keeps its new image, which may have upgraded its data"));
+                .forEach(name -> lines.add("service " + name + " keeps its new image, which may have changed data"));
         if (!update.getRestartError().isEmpty()) {
             lines.add("the previous version is not healthy: " + update.getRestartError());
         }

@@ -43,14 +43,18 @@ import org.junit.jupiter.api.Test;
 
 /** The stack shop has db, with a bind that a safe update refuses, and web. The leader changes every second. */
 final class PlainDeploymentTest {
+    /** Its tasks are rejected, so it changes no data. */
     private static final String BROKEN = "app:broken";
+
+    private static final String CRASHING = "app:crashing";
 
     private final TestCluster cluster = new TestCluster(
             1, ControlFixtures.node("a").setRole(NodeRole.MANAGER).build());
 
     @BeforeEach
     void deployTheFirstVersion() {
-        cluster.failingImages.add(BROKEN);
+        cluster.failingImages.add(CRASHING);
+        cluster.rejectedImages.add(BROKEN);
         cluster.node(
                 "a",
                 node -> node.getDescriptionBuilder()
@@ -138,6 +142,55 @@ final class PlainDeploymentTest {
     }
 
     @Test
+    void aNewImageThatHasStartedStaysAlthoughOnlyAnotherServiceHasData() {
+        deploy(spec("web", CRASHING));
+        reach(Phase.FAILED);
+        assertThat(image("web")).isEqualTo(CRASHING);
+        assertThat(update().getKeptReason()).contains("may have changed data", "previous image of shop_web");
+
+        // A later rollback stops at that version.
+        deploy(db(BROKEN));
+        reach(Phase.ROLLED_BACK);
+        assertThat(List.of(image("db"), image("web"))).containsExactly("app:1", CRASHING);
+    }
+
+    @Test
+    void aWorkingImageStaysWithItsNewServicesWhenAnotherServiceFails() {
+        deploy(spec("web", "app:2"), spec("cache", "cache:1"), spec("side", CRASHING));
+        reach(Phase.ROLLED_BACK);
+        assertThat(update().getKeptServicesList()).containsExactly("shop_web");
+        assertThat(running()).containsExactly("shop_cache cache:1", "shop_db app:1", "shop_web app:2");
+        assertThat(cluster.state().services().byName("shop_side")).isNull();
+    }
+
+    @Test
+    void noOlderImageFollowsAMigration() {
+        deploy(job("migrate:2"), after(spec("web", BROKEN), "shop_job:service_completed_successfully"));
+        reach(Phase.FAILED);
+        assertThat(image("web")).isEqualTo(BROKEN);
+
+        deploy(job(CRASHING));
+        reach(Phase.FAILED);
+        assertThat(image("job")).isEqualTo(CRASHING);
+    }
+
+    @Test
+    void aRenamedServiceDoesNotReturnWithItsOlderImage() {
+        deploy(request -> request.addRemoveServices("shop_db"), db(CRASHING).setAnnotations(owned("shop_store")));
+        reach(Phase.FAILED);
+        assertThat(cluster.state().services().byName("shop_db")).isNull();
+    }
+
+    @Test
+    void disposableDataPreventsNoRollback() {
+        ServiceSpec.Builder db = db(CRASHING);
+        db.getAnnotationsBuilder().putLabels("io.skep.backup.disposable", "/data");
+        deploy(db);
+        reach(Phase.ROLLED_BACK);
+        assertThat(image("db")).isEqualTo("app:1");
+    }
+
+    @Test
     void aFailedDatabaseIsRolledBackAndOnlyWhatItCreatedIsRemoved() {
         String unrelated = createSecret("shop_other");
         String secret = createSecret("shop_key");
@@ -218,12 +271,16 @@ final class PlainDeploymentTest {
                 .setType(Mount.Type.BIND)
                 .setSource("/run/app.sock")
                 .setTarget("/app.sock");
-        deploy(store, agent);
+        deploy(request -> request.addRemoveServices("shop_db"), agent);
         reach(Phase.SUCCEEDED);
+        agent.getTaskBuilder().getContainerBuilder().setImage(CRASHING);
+        deploy(agent);
+        reach(Phase.ROLLED_BACK);
 
-        List.of(store, agent)
-                .forEach(spec -> spec.getTaskBuilder().getContainerBuilder().setImage("app:2"));
-        deploy(agent, after(store, "shop_agent"), after(job(BROKEN), "shop_store"));
+        deploy(store);
+        reach(Phase.SUCCEEDED);
+        store.getTaskBuilder().getContainerBuilder().setImage("app:2");
+        deploy(store, after(job(BROKEN), "shop_store"));
         reach(Phase.ROLLED_BACK);
         assertThat(update().getKeptServicesList()).containsExactly("shop_store");
     }
@@ -244,7 +301,7 @@ final class PlainDeploymentTest {
 
     @Test
     void aRollbackSkipsTheDeploymentsThatNeverCameUp() {
-        deploy(request -> request.setKeepFailed(true), spec("web", BROKEN), spec("extra", "app:2"));
+        deploy(request -> request.setKeepFailed(true), spec("web", BROKEN), spec("extra", "extra:1"));
         reach(Phase.FAILED);
         deploy(db(BROKEN));
         reach(Phase.ROLLED_BACK);

@@ -6,6 +6,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.JudgedTasks;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
@@ -41,6 +42,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +58,8 @@ final class StackHealthTest {
         int exitsAt = Integer.MAX_VALUE;
         TaskState exit = TaskState.FAILED;
         boolean needsDatabase;
+        int exitsLeft = Integer.MAX_VALUE;
+        int unixSocketAt = Integer.MAX_VALUE;
 
         Program listens(int port, int from) {
             return listens("", port, from);
@@ -304,7 +308,108 @@ final class StackHealthTest {
         program("app:2").exits(1, TaskState.FAILED);
         assertGood(5, 7, spec("db", "db:1"), spec("web", "app:1"));
 
-        assertFails(28, 31, "shop_web failed: exit 1; update paused", spec("db", "db:2"), spec("web", "app:2"));
+        assertFails(37, 46, "shop_web failed: exit 1", spec("db", "db:2"), spec("web", "app:2"));
+        assertThat(update().getError()).doesNotContain("paused");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"FAILED", "COMPLETE"})
+    void aVersionMayExitOnce(TaskState exit) {
+        program("app:1").listens(80, 0);
+        program("app:2").listens(80, 0).exits(2, exit).exitsLeft = 1;
+        assertGood(5, 7, label(spec("web", "app:1"), SkepLabel.COMPOSE.key(), "true"));
+        assertGood(12, 16, label(spec("web", "app:2"), SkepLabel.COMPOSE.key(), "true"));
+    }
+
+    @Test
+    void aFailingTaskHoldsBackTheOtherReplicas() {
+        ServiceSpec.Builder web = spec("web", "app:1");
+        web.getReplicatedBuilder().setReplicas(3);
+        assertGood(5, 7, web);
+        List<String> before =
+                cluster.tasks(TaskStates::isServing).stream().map(Task::getId).toList();
+
+        cluster.failingImages.add("app:2");
+        web.getTaskBuilder().getContainerBuilder().setImage("app:2");
+        assertFails(10, 16, "shop_web failed", web);
+        assertThat(cluster.tasks(TaskStates::isServing))
+                .filteredOn(task -> before.contains(task.getId()))
+                .hasSize(2);
+
+        web.getUpdateBuilder().setParallelism(1).setOrder(UpdateConfig.UpdateOrder.START_FIRST);
+        web.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.RestartCondition.NONE);
+        assertFails(0, 3, "shop_web failed", web);
+    }
+
+    @Test
+    void theFailureActionOfTheFileDecides() {
+        program("app:2").exits(1, TaskState.FAILED).exitsLeft = 1;
+        assertGood(5, 7, spec("web", "app:1"));
+        ServiceSpec.Builder web = spec("web", "app:2");
+        web.getUpdateBuilder().setFailureAction(UpdateConfig.FailureAction.ROLLBACK);
+        assertFails(1, 3, "its update was rolled back", web);
+    }
+
+    @Test
+    void aDatabaseWithoutAPortOrHealthCheckGetsAMinute() {
+        program("db:1").unixSocketAt = 25;
+        program("app:1").listens(80, 2).needsDatabase = true;
+        program("app:2").listens(80, 2).needsDatabase = true;
+        program("app:3").exits(1, TaskState.FAILED);
+        assertGood(25, 40, spec("db", "db:1", true), spec("web", "app:1"));
+        assertGood(25, 40, spec("web", "app:2"));
+        assertFails(60, 70, "shop_web failed", spec("web", "app:3"));
+        assertThat(update().getRestartError()).isEmpty();
+    }
+
+    @Test
+    void aNewImageStaysIfItsDataHasNoCopy() {
+        program("app:2").exits(1, TaskState.FAILED);
+        assertGood(5, 7, spec("web", "app:1", true));
+        deploy(label(spec("web", "app:2", true), SkepLabel.SAFE_UPDATE.key(), "rolling"));
+        assertThat(update().getPhase()).isEqualTo(Phase.FAILED);
+        assertThat(update().getKeptReason()).contains("may have changed data");
+    }
+
+    @Test
+    void aSafeUpdateStaysIfItUsesTheDatabaseOfAnotherStack() {
+        Command.Builder create = Command.newBuilder();
+        create.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(ControlFixtures.name("shared"));
+        run(create);
+        ServiceSpec.Builder db = spec("db", "db:1", true).setAnnotations(ControlFixtures.name("postgres"));
+        db.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setSource("rows");
+        ServiceSpec.Builder web = spec("web", "app:1", true);
+        String network = Objects.requireNonNull(cluster.state().networks().byName("shared"))
+                .getId();
+        List.of(db, web)
+                .forEach(spec -> spec.getTaskBuilder().addNetworksBuilder().setTarget(network));
+        create.getCreateServiceBuilder().setSpec(db);
+        run(create);
+        assertGood(5, 7, web);
+
+        program("app:2").exits(1, TaskState.FAILED);
+        web.getTaskBuilder().getContainerBuilder().setImage("app:2");
+        assertFails(10, 20, "exit 1", web);
+
+        web.getTaskBuilder().getContainerBuilder().addEnv("DATABASE=sql://shop@postgres:5432/shop");
+        deploy(web);
+        assertThat(update().getPhase()).isEqualTo(Phase.FAILED);
+        assertThat(update().getKeptReason()).contains("data in another stack");
+        assertThat(KeptCopies.exists(update())).isTrue();
+    }
+
+    @Test
+    void onlyTheTasksOfADeploymentHaveNoLimitForTheirFirstStart() {
+        program("app:1").exits(20, TaskState.FAILED).exitsLeft = 1;
+        assertGood(5, 7, label(spec("web", "app:1"), SkepLabel.COMPOSE.key(), "true"));
+        pass(30);
+        JudgedTasks judged = new JudgedTasks(cluster.state());
+        assertThat(cluster.tasks(TaskStates::isTerminal))
+                .map(task -> judged.applyTo(task).getJudged())
+                .containsExactly(true);
+        assertThat(cluster.tasks(TaskStates::isServing))
+                .map(task -> judged.applyTo(task).getJudged())
+                .containsExactly(false);
     }
 
     @Test
@@ -459,7 +564,8 @@ final class StackHealthTest {
     private void observe(Task task) {
         Program program = program(task.getSpec().getContainer().getImage());
         TaskStatus.Builder status = task.getStatus().toBuilder();
-        if (age(task) >= program.exitsAt || (program.needsDatabase && !databaseListens())) {
+        if ((age(task) >= program.exitsAt && program.exitsLeft-- > 0)
+                || (program.needsDatabase && !databaseListens())) {
             status.setState(program.exit).setErr(program.exit == TaskState.FAILED ? "exit 1" : "");
         } else if (nodeReports) {
             status.getContainerBuilder()
@@ -477,9 +583,12 @@ final class StackHealthTest {
 
     private boolean databaseListens() {
         return cluster.tasks(TaskStates::isServing).stream()
-                .flatMap(task -> sockets(task).stream())
-                .anyMatch(socket ->
-                        socket.getPort() == 5432 && socket.getAddress().isEmpty());
+                        .anyMatch(task -> age(task)
+                                >= program(task.getSpec().getContainer().getImage()).unixSocketAt)
+                || cluster.tasks(TaskStates::isServing).stream()
+                        .flatMap(task -> sockets(task).stream())
+                        .anyMatch(socket ->
+                                socket.getPort() == 5432 && socket.getAddress().isEmpty());
     }
 
     private List<ListeningSocket> sockets(Task task) {

@@ -49,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The stack shop has the services a and b, each with a volume on the node of its name. The leader keeps changing. */
 final class StackHistoryTest {
     private static final String BROKEN = "app:broken";
+    private static final String REJECTED = "app:rejected";
     private static final long MIB = 1 << 20;
 
     private final TestCluster cluster = new TestCluster(
@@ -112,6 +113,7 @@ final class StackHistoryTest {
     @BeforeEach
     void deploy() {
         cluster.failingImages.add(BROKEN);
+        cluster.rejectedImages.add(REJECTED);
         run(Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setPolicy(VolumeSettings.Policy.PINNED)));
         finish(safe(db("a", "app:1"), db("b", "app:1")), Phase.SUCCEEDED);
     }
@@ -388,7 +390,7 @@ final class StackHistoryTest {
         run(plain(db("a", "app:2"), db("b", BROKEN)));
         edit(fromDocker(db("a", "app:3")));
         pass(10);
-        finish(plain(db("a", BROKEN)), Phase.ROLLED_BACK);
+        finish(plain(db("a", REJECTED)), Phase.ROLLED_BACK);
         assertThat(images()).startsWith("app:3");
     }
 
@@ -441,7 +443,7 @@ final class StackHistoryTest {
     @Test
     void aRollbackAfterAPlainDeploymentThatWasUndoneGoesNoFurtherBack() {
         finish(plain(db("a", "app:2")), Phase.SUCCEEDED);
-        finish(plain(db("a", BROKEN)), Phase.ROLLED_BACK);
+        finish(plain(db("a", REJECTED)), Phase.ROLLED_BACK);
         run(rollBack(false));
         assertThat(numbers()).containsExactly(1L, 2L, 3L);
         assertThat(new StackHistory(cluster.state(), "shop").current()).isEqualTo(2);
@@ -449,8 +451,8 @@ final class StackHistoryTest {
 
     @Test
     void aRollbackReturnsTheServicesThatAFailureHasKept() {
-        finish(plain(db("a", BROKEN), db("b", "app:2")), Phase.ROLLED_BACK);
-        assertThat(images()).containsExactly("app:1", "app:2");
+        finish(plain(db("a", REJECTED), db("b", "other:2")), Phase.ROLLED_BACK);
+        assertThat(images()).containsExactly("app:1", "other:2");
         finish(rollBack(false), Phase.SUCCEEDED);
         assertThat(images()).containsExactly("app:1", "app:1");
     }

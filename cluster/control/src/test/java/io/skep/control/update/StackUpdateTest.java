@@ -218,6 +218,7 @@ final class StackUpdateTest {
         reach(Phase.ROLLED_BACK);
         assertThat(cluster.tasks(TaskStates::isServing)).isEqualTo(before);
 
+        cluster.rejectedImages.add(BROKEN);
         run(start(web(BROKEN), labelled(db("app:1"), SkepLabel.SAFE_UPDATE.key(), "rolling")));
         reach(Phase.ROLLED_BACK);
         assertThat(running()).containsExactly("shop_db app:1", "shop_web app:1", "shop_web app:1");

@@ -4,6 +4,7 @@ import io.skep.control.bind.BindSources;
 import io.skep.control.data.ExpectedPaths;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.ComposeBehaviour;
+import io.skep.control.model.JudgedTasks;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.store.ClusterState;
 import io.skep.wire.Assignment;
@@ -59,12 +60,13 @@ public final class AssignmentSet {
     public List<AssignmentChange> changes(ClusterState state, Collection<String> taskIds) {
         Map<String, AssignmentChange> changes = new LinkedHashMap<>();
         StackIsolation isolation = new StackIsolation(state);
+        JudgedTasks judged = new JudgedTasks(state);
         for (String taskId : taskIds) {
             Task task = state.tasks().get(taskId);
             if (task == null || !task.getNodeId().equals(nodeId)) {
                 remove(taskId, changes);
             } else if (task.getStatus().getState().getNumber() >= TaskState.ASSIGNED_VALUE) {
-                update(state, ExpectedPaths.applyTo(state, isolation.applyTo(task)), changes);
+                update(state, ExpectedPaths.applyTo(state, isolation.applyTo(judged.applyTo(task))), changes);
             }
         }
         return List.copyOf(changes.values());
@@ -202,6 +204,7 @@ public final class AssignmentSet {
         return one.getDesiredStateValue() == other.getDesiredStateValue()
                 && one.getSlot() == other.getSlot()
                 && one.getHeld() == other.getHeld()
+                && one.getJudged() == other.getJudged()
                 && one.hasHandover() == other.hasHandover()
                 && one.getHandover().equals(other.getHandover())
                 && one.hasOneOff() == other.hasOneOff()

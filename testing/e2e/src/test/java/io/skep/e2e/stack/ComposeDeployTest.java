@@ -321,7 +321,8 @@ class ComposeDeployTest {
         assertThat(failed.out()).contains("blog_migrate: 1/1 completed");
         assertThat(failed.expectFailure())
                 .contains("Service blog_web did not come up")
-                .endsWith("blog_web did not come up; the stack was rolled back; fix the cause and deploy again");
+                .endsWith(
+                        "blog_web did not come up; the stack was rolled back; it runs the previous version; fix the cause and deploy again");
         assertThat(version("blog_web")).isEqualTo("1 token-1 page-1");
         assertThat(skep("stack", "rollback", "blog").expect()).contains("is already as it was");
     }
@@ -472,7 +473,7 @@ class ComposeDeployTest {
         stack("deploy", file, "--detach").expect();
 
         swarm.awaitTaskError(manager, "like_slow", "waiting for its health check to pass");
-        assertThat(skep("why", "like_slow").out()).contains("for at most 10 minutes", "migrating");
+        assertThat(skep("why", "like_slow").out()).contains("waiting for its health check to pass", "migrating");
         manager.docker("exec", container("like_slow"), "touch", "/migrated").expect();
         // By now the task is announced, so that other containers get the virtual IP.
         swarm.awaitRunning(manager, "like_bound", 1);

@@ -64,6 +64,13 @@ final class SafeUpdateHost {
         return true;
     }
 
+    /** Lets another node's version migrate this volume, as an application does with its database. */
+    void migrateWith(SafeUpdateHost client) {
+        if (client.data.schema().compareTo(data.schema()) > 0) {
+            data = new Data(data.writes(), client.data.schema());
+        }
+    }
+
     /** Works on what a state assigns to this node, and returns its reports, which may get lost. */
     List<Command> work(ClusterState state, boolean faulty) {
         ReportTaskStatus.NodeReport.Builder report =

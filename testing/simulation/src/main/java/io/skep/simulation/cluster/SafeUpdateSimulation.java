@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Runs safe, plain and rolling deployments of a stack on two nodes with the production control loop, and rollbacks to
@@ -40,7 +41,7 @@ final class SafeUpdateSimulation {
     /** Such a version runs, but never listens. */
     static final String SILENT = "-silent";
 
-    /** Separates an image's schema from the number of a plain deployment, which has no copy and so migrates nothing. */
+    /** Separates an image's schema from the number of a deployment without a copy, which need not migrate. */
     static final String SAME_SCHEMA = "_";
 
     private static final int UPDATES = 11;
@@ -59,6 +60,9 @@ final class SafeUpdateSimulation {
     private final Map<Long, List<String>> deployed = new TreeMap<>();
 
     private final SteppedLeader leader;
+
+    /** Whether the present version migrates both volumes without a copy, so that no earlier image may start. */
+    private boolean irreversible;
 
     SafeUpdateSimulation(ViolationRecorder verdict, Random random) {
         this.verdict = verdict;
@@ -83,12 +87,13 @@ final class SafeUpdateSimulation {
 
     private void runUpdates() {
         start(0, false);
-        recover();
+        recover(0);
         for (int version = 1; version <= UPDATES && verdict.first() == null; version++) {
             StackHistory history = new StackHistory(leader.state(), STACK);
             history.entry(history.current())
                     .filter(current -> current.getPhase() == Phase.SUCCEEDED)
                     .ifPresent(current -> deployed.put(current.getNumber(), images()));
+            irreversible = lacksCopy(version) && random.nextBoolean();
             if (version >= FIRST_ROLLBACK) {
                 rollBack(history, random.nextBoolean());
             } else {
@@ -98,15 +103,21 @@ final class SafeUpdateSimulation {
                 disturb(version);
                 turn(true);
             }
-            recover();
+            recover(version);
             checkOutcome();
         }
     }
 
+    private static boolean lacksCopy(int version) {
+        return PLAIN.contains(version) || version == ROLLING;
+    }
+
     private void start(int version, boolean broken) {
         boolean plain = PLAIN.contains(version);
-        String image = plain || version == ROLLING
-                ? schema(images().getFirst()) + SAME_SCHEMA + leader.state().version()
+        String image = lacksCopy(version)
+                ? (irreversible ? "app:" + version : schema(images().getFirst()))
+                        + SAME_SCHEMA
+                        + leader.state().version()
                 : "app:" + version;
         ServiceSpec.Builder first = spec("a", image).toBuilder();
         if (version == ROLLING) {
@@ -200,16 +211,23 @@ final class SafeUpdateSimulation {
         } else if (fault < 14) {
             cutOffUntil.put(
                     hosts.get(random.nextInt(hosts.size())).id, leader.now().plusSeconds(random.nextInt(50)));
-        } else if (fault < 15) {
+        } else if (fault < 15 && !irreversible) {
             submit(ChangeStackUpdate.newBuilder().setCancel(ChangeStackUpdate.Cancel.getDefaultInstance()));
         } else if (fault < 17 && PLAIN.contains(version)) {
             start(version, false);
         }
     }
 
-    private void recover() {
+    private void recover(int version) {
         for (int turn = 0; turn < RECOVERY_TURNS; turn++) {
             turn(false);
+            if (lacksCopy(version)
+                    && !StackUpdates.isActive(leader.state(), STACK)
+                    && Stream.of(BROKEN, SILENT).anyMatch(images().getLast()::endsWith)) {
+                // The failed version has stayed, so its owner deploys a fix.
+                checkOutcome();
+                start(version, false);
+            }
             if (!StackUpdates.isActive(leader.state(), STACK)
                     && leader.state().volumes().values().stream().noneMatch(VolumeRecords::isReserved)
                     && hosts.stream().allMatch(SafeUpdateHost::write)) {
@@ -230,6 +248,9 @@ final class SafeUpdateSimulation {
                 host.work(leader.state(), faulty).stream()
                         .filter(_ -> !faulty || random.nextInt(5) > 0)
                         .forEach(reports::add);
+            }
+            if (irreversible) {
+                hosts.forEach(database -> database.migrateWith(host));
             }
             var _ = host.write();
         }

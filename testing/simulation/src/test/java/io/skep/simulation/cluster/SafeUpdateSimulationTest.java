@@ -29,6 +29,10 @@ class SafeUpdateSimulationTest {
                         (update.getProtectsData() ? "safe" : update.getRequest().getPlain() ? "plain" : "rolling")
                                 + (update.hasReturnsTo() ? " rollback" : ""))
                 .contains("safe", "plain", "rolling", "safe rollback", "plain rollback");
+        assertThat(updates)
+                .filteredOn(update -> update.getKeptReason().contains("may have changed data"))
+                .map(update -> update.getRequest().getPlain())
+                .contains(true, false);
         assertThat(updates).anyMatch(update -> update.getError().contains("does not listen"));
     }
 }

@@ -162,6 +162,8 @@ class StackConverterTest {
                         "app",
                         "io.skep.aliases",
                         "gate.internal,gate",
+                        "io.skep.container-name",
+                        "gate.internal",
                         "io.skep.ports",
                         "127.0.0.1:8080:80/tcp,[::1]:53:53/udp,[::1]:54:54/udp",
                         "io.skep.addresses",

@@ -48,7 +48,7 @@ public final class ProjectPlacement {
     /** A change of labels replaces no task. */
     private static Annotations labels(ClusterState state, Task task) {
         Service service = state.services().get(TaskStates.specServiceId(task));
-        return service == null
+        return service == null || task.getOneOff().getOwnSpec()
                 ? task.getServiceAnnotations()
                 : service.getSpec().getAnnotations();
     }

@@ -84,6 +84,29 @@ class OperatorRestrictionsTest {
         assertThat(refusalOfVolume("shop")).contains("volume shop does not belong to the service's stack");
     }
 
+    @Test
+    void aCommandWithItsOwnSpecNeedsTheRightToDeployIt() {
+        leader.change(transaction -> transaction.put(
+                Kind.SERVICE,
+                Service.newBuilder().setId("web").setSpec(spec("shop_web")).build()));
+        Command.Builder run = Command.newBuilder().setCaller(ANNA);
+        ServiceSpec.Builder variant = run.getChangeOneOffTaskBuilder()
+                .setServiceId("web")
+                .getCreateBuilder()
+                .getVariantBuilder()
+                .setSpec(spec("shop_web"))
+                .getSpecBuilder();
+        assertThat(CommandPolicy.denial(world.state(), run.build())).isNull();
+        variant.getTaskBuilder()
+                .getContainerBuilder()
+                .addMountsBuilder()
+                .setType(Mount.Type.BIND)
+                .setSource("/srv")
+                .setTarget("/backup");
+        assertThat(String.valueOf(CommandPolicy.denial(world.state(), run.build())))
+                .contains("may not deploy service shop_web", "/srv");
+    }
+
     private @Nullable String refusalOfLabel(String key, String value) {
         return refusal(spec -> spec.getAnnotationsBuilder().putLabels(key, value));
     }

@@ -74,6 +74,29 @@ final class OneOffTasksTest {
     }
 
     @Test
+    void aDetachedTaskNeedsNoRenewalsAndEndsWithItsService() {
+        Command.Builder create = create();
+        ServiceSpec.Builder spec = create.getChangeOneOffTaskBuilder()
+                .getCreateBuilder()
+                .getVariantBuilder()
+                .setDetached(true)
+                .setSpec(nodes.service("db").getSpec())
+                .getSpecBuilder();
+        spec.getTaskBuilder().getContainerBuilder().setImage("db:next");
+        String id = run(create.clone());
+        cluster.changeLeader();
+        cluster.advance(OneOffSupervisor.LEASE.multipliedBy(3));
+        assertThat(cluster.task(id).getDesiredState()).isEqualTo(TaskState.RUNNING);
+        assertThat(cluster.task(id).getSpec().getContainer().getImage()).isEqualTo("db:next");
+
+        spec.getAnnotationsBuilder().setName("other");
+        assertThat(cluster.rejection(create)).contains("the spec has another name or stack");
+        cluster.remove(nodes.service("db").getId());
+        cluster.advance(Duration.ofSeconds(1));
+        assertThat(cluster.tasks(Task::hasOneOff)).isEmpty();
+    }
+
+    @Test
     void outlastsAnUpdateButNotItsService() {
         String id = run();
         nodes.update("db", spec -> spec.getTaskBuilder().setForceUpdate(1));
@@ -112,7 +135,11 @@ final class OneOffTasksTest {
     }
 
     private String run() {
-        nodes.run(create());
+        return run(create());
+    }
+
+    private String run(Command.Builder create) {
+        nodes.run(create);
         cluster.advance(Duration.ofSeconds(1));
         String id = cluster.tasks(task -> task.hasOneOff() && task.getDesiredState() == TaskState.READY)
                 .getFirst()

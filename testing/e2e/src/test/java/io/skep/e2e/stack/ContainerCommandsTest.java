@@ -167,8 +167,9 @@ class ContainerCommandsTest {
 
     @Test
     void aRunWritesOnlyWhileTheOneWriterIsStopped() {
-        assertThat(sh("skep run db true & skep run pool true || wait $!").expectFailure())
-                .contains("skep stop shop_db", "skep stop shop_pool");
+        assertThat(sh("skep run db touch /rows/new & skep run pool touch /rows/new || wait $!")
+                        .expectFailure())
+                .contains("Read-only file system", "skep stop shop_db", "skep stop shop_pool");
         manager.skep("stop", "shop_db", "shop_pool").expect();
         assertThat(manager.skep("exec", "db", "true").expectFailure()).contains("shop_db is stopped");
         assertThat(manager.skep("cp", project + "/token", "pool:/rows").expectFailure())

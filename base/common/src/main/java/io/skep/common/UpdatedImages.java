@@ -36,6 +36,22 @@ public final class UpdatedImages {
                         .isPresent();
     }
 
+    /** Returns whether an image is an earlier release than another, also across major versions and variants. */
+    public static boolean isOlderVersion(String image, String other) {
+        VersionTag version = VersionTag.parse(tag(image)).orElse(null);
+        VersionTag later = VersionTag.parse(tag(other)).orElse(null);
+        if (version == null || later == null || !repository(image).equals(repository(other))) {
+            return false;
+        }
+        // The tag 16 follows the latest 16.x.
+        int precision = Math.min(version.numbers().size(), later.numbers().size());
+        return later.follows(version) || VersionTag.compare(version.leading(precision), later.leading(precision)) < 0;
+    }
+
+    public static String withoutDigest(String image) {
+        return image.split("@", 2)[0];
+    }
+
     public static boolean isSameTag(String image, String other) {
         return repository(image).equals(repository(other)) && tag(image).equals(tag(other));
     }

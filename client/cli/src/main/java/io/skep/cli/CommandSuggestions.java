@@ -27,7 +27,7 @@ final class CommandSuggestions {
             Map.entry("pause", "stop"),
             Map.entry("unpause", "start"),
             Map.entry("stats", "top"),
-            Map.entry("images", "service ls"),
+            Map.entry("images", "image ls"),
             Map.entry("port", "service ls"),
             Map.entry("info", "status"),
             Map.entry("inspect", "why"),

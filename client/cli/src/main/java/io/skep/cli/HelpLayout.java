@@ -11,7 +11,7 @@ final class HelpLayout {
     private static final List<Section> SECTIONS = List.of(
             new Section(
                     "Deploy applications",
-                    List.of("compose", "stack", "update", "job", "secret", "config", "registry", "proxy")),
+                    List.of("compose", "stack", "update", "job", "secret", "config", "image", "registry", "proxy")),
             new Section(
                     "Monitor and troubleshoot",
                     List.of("status", "why", "logs", "notify", "top", "dashboard", "net", "doctor")),

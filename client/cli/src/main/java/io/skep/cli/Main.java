@@ -17,6 +17,7 @@ import io.skep.cli.container.RunCommand;
 import io.skep.cli.daemon.DaemonCommand;
 import io.skep.cli.dashboard.DashboardCommand;
 import io.skep.cli.doctor.DoctorCommand;
+import io.skep.cli.image.ImageCommand;
 import io.skep.cli.job.JobCommand;
 import io.skep.cli.logs.LogsCommand;
 import io.skep.cli.net.NetCommand;
@@ -156,6 +157,7 @@ public final class Main implements Runnable {
         all.put("rebalance", () -> FormerSpelling.of("rebalance", new RebalanceCommand(terminal)));
         all.put("notify", () -> NotifyCommand.commandLine(terminal));
         all.put("proxy", () -> ProxyCommand.commandLine(terminal));
+        all.put("image", () -> ImageCommand.commandLine(terminal));
         all.put("registry", () -> RegistryCommand.commandLine(terminal));
         all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));
         all.put("secret", () -> SecretCommand.commandLine(terminal));

@@ -52,6 +52,8 @@ class CommandTreeTest {
             "dashboard revoke",
             "up",
             "down",
+            "image pull",
+            "image prune",
             "job logs",
             "job run",
             "update run",

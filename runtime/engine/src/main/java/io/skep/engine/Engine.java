@@ -537,6 +537,17 @@ public final class Engine implements AutoCloseable {
         }
     }
 
+    /**
+     * Prunes the images that no service or rollback needs, whether or not a registry has them.
+     *
+     * @throws IOException if no manager can tell which those are
+     */
+    public ImagePruneReport pruneUnneededImages(ImageFilter filter, boolean tagged) throws IOException {
+        return started()
+                .unusedImages()
+                .pruneUnneeded(filter, tagged, serviceImages.get().needed());
+    }
+
     /** Starts freeing disk space in the background, once the engine has started. Called at most once. */
     public void collectGarbage() {
         var _ = started.thenAcceptAsync(

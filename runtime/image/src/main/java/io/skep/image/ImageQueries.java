@@ -82,6 +82,34 @@ public final class ImageQueries {
         return summaries;
     }
 
+    /**
+     * An image under one of its names.
+     *
+     * @param named when that name was last pulled, built or tagged
+     * @param platforms all that its index lists, whether or not they are stored
+     */
+    public record Named(ImageInspect image, Instant named, List<String> platforms, boolean running) {}
+
+    /** Looks up an image by a tag or digest. */
+    public Optional<Named> named(String name) {
+        return store.named(name)
+                .map(image -> new Named(
+                        inspect(name, "", false),
+                        image.names().getFirst().updated(),
+                        platforms(image).stream().map(OciPlatform::toString).toList(),
+                        Variant.usersOf(image.variants(), users.users()).stream()
+                                .anyMatch(User::running)));
+    }
+
+    private List<OciPlatform> platforms(ResolvedImage image) {
+        return store.document(image.target()).orElse(null) instanceof ImageDocument.Index index
+                ? index.manifests().stream()
+                        .filter(each -> !Attestations.isAttestation(each))
+                        .flatMap(each -> each.platform().stream())
+                        .toList()
+                : List.of(image.variant().config().platform());
+    }
+
     /** Returns the number of images, without reading their layers. */
     public int count() {
         return store.all().size();

@@ -521,7 +521,9 @@ public final class ImageStore implements ImageSource {
                                     || variants(each.target()).stream()
                                             .anyMatch(variant ->
                                                     variant.manifest().digest().equals(reference.digest()))))
-                    .findFirst();
+                    .findFirst()
+                    // A service may be pinned to a built image whose tag has gone to the next build.
+                    .or(() -> name(DANGLING + reference.digest()));
         }
         return exact;
     }

@@ -97,6 +97,13 @@ public final class UnusedImages {
         });
     }
 
+    /** Removes the images that are not needed. One that was pulled by its digest counts as untagged. */
+    public ImagePruneReport pruneUnneeded(ImageFilter filter, boolean tagged, Collection<String> needed) {
+        return removal.prune(
+                filter.withDangling(Optional.of(false)),
+                referencedBy(needed).or(image -> !tagged && !image.tags().isEmpty()));
+    }
+
     /**
      * Removes an image if a registry confirms now that it has its digest, and if all its tags exist in their
      * registries.

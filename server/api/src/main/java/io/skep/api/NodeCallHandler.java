@@ -8,6 +8,7 @@ import io.skep.api.backend.EngineProvider;
 import io.skep.api.distribution.RegistryReplicationEndpoints;
 import io.skep.api.engine.BuildEndpoints;
 import io.skep.api.engine.ContainerList;
+import io.skep.api.engine.LocalImageEndpoints;
 import io.skep.api.files.FileTreeNodeEndpoints;
 import io.skep.api.http.DuplexStream;
 import io.skep.api.http.Reply;
@@ -56,6 +57,7 @@ public final class NodeCallHandler {
         Routes.addContainers(forManagers, engineProvider);
         new ContainerList(engineProvider).addTo(forManagers);
         new PeerBlobEndpoint(engineProvider).addTo(forManagers);
+        new LocalImageEndpoints(engineProvider).addTo(forManagers);
         new LocalLogEndpoints(engineProvider).addTo(forManagers);
         new BuildEndpoints(engineProvider, null).addBuildKitEndpoints(forManagers);
         new LocalVolumeEndpoints(engineProvider).addTo(forManagers);

@@ -55,6 +55,7 @@ import io.skep.api.swarm.SecretEndpoints;
 import io.skep.api.swarm.ServiceEndpoints;
 import io.skep.api.swarm.ServiceLogEndpoints;
 import io.skep.api.swarm.StackCheckEndpoints;
+import io.skep.api.swarm.StackImageEndpoints;
 import io.skep.api.swarm.StackProgressEndpoints;
 import io.skep.api.swarm.StackUpdateEndpoints;
 import io.skep.api.swarm.SwarmEndpoints;
@@ -116,6 +117,11 @@ public final class Routes {
         new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true, (_, hint) -> hint)
                 .addTo(router);
         new FileTreeEndpoints(node, _ -> true).addTo(router);
+        new StackImageEndpoints(
+                        new ClusterProvider(node),
+                        engineProvider,
+                        () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()))
+                .addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new SettingProgressEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(node), node).addTo(router);
@@ -184,6 +190,9 @@ public final class Routes {
         new SettingProgressEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);
         OwnerFilesEndpoints.addUnavailableTo(router);
+        new StackImageEndpoints(
+                        new ClusterProvider(node), engineProvider, () -> CallerPermissions.of(node.access(), caller))
+                .addTo(router);
         new ImageUpdateEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new FollowEndpoints(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new ProxyEndpoints(

@@ -2,6 +2,7 @@ package io.skep.registry;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.ImagesInUse;
 import io.skep.image.RegistryStore;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -57,9 +58,8 @@ public interface RegistryPermissions {
                     || granted.equals("push")
                     || granted.equals(needed)
                     || (!change
-                            && state.tasksOfNode(nodeId).stream()
-                                    .anyMatch(task -> RegistryStore.isInRepository(
-                                            task.getSpec().getContainer().getImage(), repository)))) {
+                            && ImagesInUse.ofNode(state, nodeId)
+                                    .anyMatch(image -> RegistryStore.isInRepository(image, repository)))) {
                 return Optional.empty();
             }
             return Optional.of("a worker may only pull the images of its tasks; to allow it to " + needed + " "

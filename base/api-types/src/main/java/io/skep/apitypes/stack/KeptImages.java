@@ -29,6 +29,9 @@ public record KeptImages(List<Image> images) {
      * @param reference the image, usually with a digest; empty if the cluster knows none
      * @param platforms its platforms, as {@code OS/ARCHITECTURE}
      * @param ageSeconds the time since it was pulled, built or deployed
+     * @param doubtful whether the stack's data was last used with another image of this tag, which may be newer
      */
-    public record Image(String reference, List<String> platforms, long ageSeconds) {}
+    public record Image(String reference, List<String> platforms, long ageSeconds, boolean doubtful) {
+        public static final Image NONE = new Image("", List.of(), 0, false);
+    }
 }

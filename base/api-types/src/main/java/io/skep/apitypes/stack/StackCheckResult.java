@@ -1,8 +1,10 @@
 package io.skep.apitypes.stack;
 
 import io.skep.apitypes.ErrorCode;
+import io.skep.apitypes.json.OmitEmpty;
 import io.skep.common.JsonView;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,9 +14,15 @@ import org.jspecify.annotations.Nullable;
  * @param services a result for each accepted service, in the order of the request
  * @param dataChanges up to 100 paths that <a href="../guides/volumes.md#change-a-mount">would get other data</a>
  * @param pathsWithFiles those of the request's {@code Paths} that a service mounts and that have files on a node
+ * @param olderImages by service name, a warning if a new service has an older image than the one that last used the
+ *     stack's data
  */
 public record StackCheckResult(
-        List<Rejection> errors, List<Service> services, List<ChangedPath> dataChanges, List<String> pathsWithFiles) {
+        List<Rejection> errors,
+        List<Service> services,
+        List<ChangedPath> dataChanges,
+        List<String> pathsWithFiles,
+        @OmitEmpty Map<String, String> olderImages) {
     /**
      * An object whose request would fail.
      *

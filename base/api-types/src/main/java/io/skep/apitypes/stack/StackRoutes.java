@@ -2,8 +2,9 @@ package io.skep.apitypes.stack;
 
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import java.util.List;
 
-/** Stacks. These requests prepare a deployment. */
+/** Stacks. These requests prepare a deployment, and manage the images of stacks. */
 public final class StackRoutes {
     /**
      * Runs the requests of a deployment as a dry run. It uses a copy of the state, with the same validation and access
@@ -44,6 +45,25 @@ public final class StackRoutes {
                     "POST", "/skep/stacks/{name}/images/lookup")
             .takes(KeptImages.Request.class)
             .returns(KeptImages.class);
+
+    /** Lists the images of a stack's replicas, except for services that are down. */
+    public static final ApiRoute<None, None, List<ReplicaImage>> IMAGES =
+            ApiRoute.of("GET", "/skep/stacks/{name}/images").returnsList(ReplicaImage.class);
+
+    /**
+     * Pulls an image to this node, with {@code X-Registry-Auth}. The response is that of {@code POST /images/create},
+     * which only administrators may call.
+     */
+    public static final ApiRoute<ImagePullQuery, None, None> PULL_IMAGE = ApiRoute.of(
+                    "POST", "/skep/image-pulls/{name...}")
+            .withQuery(ImagePullQuery.class)
+            .returnsBytes("application/json");
+
+    /** Removes the images that no container, service or kept deployment needs, on all Skep nodes that are ready. */
+    public static final ApiRoute<PrunedImages.Query, None, List<PrunedImages>> PRUNE_IMAGES = ApiRoute.of(
+                    "POST", "/skep/images/prune")
+            .withQuery(PrunedImages.Query.class)
+            .returnsList(PrunedImages.class);
 
     private StackRoutes() {}
 }

@@ -55,6 +55,8 @@ public final class ComposeCommand implements Runnable {
 
     private Map<String, Supplier<ComposeVerb>> verbs() {
         Map<String, Supplier<ComposeVerb>> verbs = new TreeMap<>();
+        verbs.put("images", ComposeImagesCommand::new);
+        verbs.put("pull", ComposePullCommand::new);
         verbs.put("up", ComposeUpCommand::new);
         verbs.put("version", () -> new ComposeVersionCommand(version.get()));
         return verbs;

@@ -37,6 +37,9 @@ final class DataWarnings {
         }
         Map<String, ComposeNode> origins = stack.services().stream()
                 .collect(Collectors.toMap(StackModel.Service::name, StackModel.Service::origin));
+        dryRun.olderImages()
+                .forEach((service, warning) -> diagnostics.warning(
+                        origins.getOrDefault(service, stack.origin()).get("image"), warning));
         List<StackPlan.LeftData> left = new ArrayList<>();
         for (StackCheckResult.ChangedPath change : dryRun.dataChanges()) {
             boolean ofOtherStack = !change.formerStack().equals(stack.name());

@@ -1,5 +1,6 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.stack.KeptImages;
 import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
@@ -9,22 +10,26 @@ import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Resolves the image references of services to digests, with one registry query per image. */
+/** Resolves the image references of services to digests, with at most one registry query per image. */
 final class ImageResolver {
     private final StackApi api;
+    private final StackModel stack;
     private final DeployOptions options;
     private final Diagnostics diagnostics;
     private final Map<String, ServiceImage> resolved = new HashMap<>();
-    private final Map<String, String> failures = new HashMap<>();
+    private final Map<String, ApiStatusException> failures = new HashMap<>();
+    private final Map<String, KeptImages.Image> kept = new HashMap<>();
 
-    ImageResolver(StackApi api, DeployOptions options, Diagnostics diagnostics) {
+    ImageResolver(StackApi api, StackModel stack, DeployOptions options, Diagnostics diagnostics) {
         this.api = api;
+        this.stack = stack;
         this.options = options;
         this.diagnostics = diagnostics;
     }
@@ -35,8 +40,11 @@ final class ImageResolver {
         ServiceImage current = ServiceImage.of(deployed);
         boolean same = service.image().equals(deployed.text("Labels", StackModel.IMAGE));
         String policy = new JsonView(service.spec()).text("Labels", SkepLabel.UPDATE.key());
-        if (UpdatedImages.keeps(
-                policy, deployed.text("Labels", StackModel.IMAGE), service.image(), current.reference())) {
+        PullPolicy pull = options.pull();
+        // A pull of the running tag is no step back from an automatic update.
+        if ((pull == null || !UpdatedImages.isSameTag(current.reference(), image))
+                && UpdatedImages.keeps(
+                        policy, deployed.text("Labels", StackModel.IMAGE), service.image(), current.reference())) {
             return current;
         }
         if (same
@@ -49,33 +57,108 @@ final class ImageResolver {
                             + " to an older version, which may not read its data; set the image to " + running);
         }
         ServiceImage fallback = same ? current : new ServiceImage(image, List.of());
-        Resolve when = when(service);
-        if (when == Resolve.NEVER || (when == Resolve.CHANGED && same)) {
-            return fallback;
+        ServiceImage found = pull == null
+                ? forStackDeploy(service, fallback, same)
+                : forCompose(service, pull.of(service.origin()), fallback, same);
+        if (found.reference().equals(current.reference())) {
+            return pull != null || platforms(found).equals(platforms(current)) ? current : found;
         }
-        if (!resolved.containsKey(image) && !failures.containsKey(image)) {
-            try {
-                resolved.put(
-                        image, ServiceImage.resolve(api, image, options.logins().headerFor(image)));
-            } catch (ApiStatusException e) {
-                failures.put(image, String.valueOf(e.getMessage()));
+        if (same && current.reference().contains("@") && UpdatedImages.isSameTag(current.reference(), image)) {
+            diagnostics.note(
+                    service.origin().get("image"),
+                    "the tag has moved, so the image changes from " + UpdatedImages.shortName(current.reference())
+                            + " to " + UpdatedImages.shortName(found.reference())
+                            + (pull == null
+                                    ? "; --resolve-image changed keeps an image, and --safe copies the data first"
+                                    : ""));
+        }
+        return found;
+    }
+
+    private ServiceImage forStackDeploy(StackModel.Service service, ServiceImage fallback, boolean same)
+            throws IOException {
+        Resolve when = when(service);
+        return when == Resolve.NEVER || (when == Resolve.CHANGED && same)
+                ? fallback
+                : fromRegistry(service, fallback, false);
+    }
+
+    private ServiceImage forCompose(StackModel.Service service, String policy, ServiceImage fallback, boolean same)
+            throws IOException {
+        KeptImages.Image image = kept(service);
+        boolean known = !image.reference().isEmpty();
+        ServiceImage present = known ? ServiceImage.of(image) : fallback;
+        if (policy.equals("always")) {
+            return fromRegistry(service, present, service.build() == null);
+        } else if (known || same) {
+            boolean refresh = image.doubtful() || PullPolicy.isDue(policy, Duration.ofSeconds(image.ageSeconds()));
+            return refresh && !policy.equals("never") ? fromRegistry(service, present, false) : present;
+        }
+        // An older manager cannot tell which images it has.
+        boolean missing = kept.containsKey(service.name());
+        if (!policy.equals("never")) {
+            // A name without a registry may be that of an image on a worker, which the deployment's pull finds.
+            return fromRegistry(
+                    service,
+                    present,
+                    missing && !UpdatedImages.registry(service.image()).matches("docker\\.io|localhost"));
+        } else if (missing) {
+            diagnostics.error(
+                    service.origin().get("image"),
+                    "no manager has the image " + present.reference()
+                            + ", and the pull policy is never; build or load it on one, or run: skep image pull "
+                            + present.reference());
+        }
+        return present;
+    }
+
+    private KeptImages.Image kept(StackModel.Service service) throws IOException {
+        if (kept.isEmpty()) {
+            List<KeptImages.Wanted> wanted = stack.services().stream()
+                    .filter(each -> !each.image().isEmpty())
+                    .map(each -> new KeptImages.Wanted(each.name(), ServiceImage.familiar(each.image())))
+                    .toList();
+            List<KeptImages.Image> images = ServiceImage.lookUp(api, stack.name(), wanted);
+            for (int i = 0; i < images.size(); i++) {
+                kept.put(wanted.get(i).service(), images.get(i));
             }
         }
-        ServiceImage found = resolved.get(image);
-        if (found == null) {
-            ComposeNode origin = service.origin().get("image");
-            diagnostics.note(
-                    origin,
-                    "failed to get the digest from the registry, so "
-                            + (fallback.reference().contains("@")
-                                    ? "the image stays " + fallback.reference()
-                                    : "each node resolves the tag itself")
-                            + ": " + failures.get(image));
-            return fallback;
+        return kept.getOrDefault(service.name(), KeptImages.Image.NONE);
+    }
+
+    /** @param required whether a failure of the registry is an error */
+    private ServiceImage fromRegistry(StackModel.Service service, ServiceImage fallback, boolean required)
+            throws IOException {
+        String image = ServiceImage.familiar(service.image());
+        ApiStatusException failure = failures.get(image);
+        if (failure == null) {
+            try {
+                ServiceImage found = resolved.get(image);
+                if (found == null) {
+                    found = ServiceImage.resolve(api, image, options.logins().headerFor(image));
+                    resolved.put(image, found);
+                }
+                return found;
+            } catch (ApiStatusException e) {
+                failure = e;
+                failures.put(image, e);
+            }
         }
-        return found.reference().equals(current.reference()) && platforms(found).equals(platforms(current))
-                ? current
-                : found;
+        ComposeNode origin = service.origin().get("image");
+        // A manager without a container engine has no registry client.
+        if (required && failure.status() != 503) {
+            diagnostics.error(origin, "failed to pull " + image + ": " + failure.getMessage());
+            // Each further image of a dead registry would wait for its own timeout.
+            diagnostics.requireNoErrors();
+        }
+        diagnostics.note(
+                origin,
+                "failed to get the digest from the registry, so "
+                        + (fallback.reference().contains("@")
+                                ? "the image stays " + fallback.reference()
+                                : "each node resolves the tag itself")
+                        + ": " + failure.getMessage());
+        return fallback;
     }
 
     private Resolve when(StackModel.Service service) {

@@ -198,6 +198,7 @@ final class ImageVolumes {
         Optional<List<String>> paths = declared.get(image);
         if (paths == null) {
             boolean offline = options.resolve() == DeployOptions.Resolve.NEVER
+                    || options.pull() == PullPolicy.NEVER
                     || origin.get("pull_policy").text().equals("never");
             try {
                 String auth = options.logins().headerFor(image);

@@ -64,7 +64,7 @@ public final class StackPlanner {
         this.stack = stack;
         this.options = options;
         this.diagnostics = diagnostics;
-        this.images = new ImageResolver(api, options, diagnostics);
+        this.images = new ImageResolver(api, stack, options, diagnostics);
         this.imageVolumes = new ImageVolumes(api, stack.name(), options, diagnostics);
         this.files = new FileShipper(api, stack, options.shipping(), diagnostics);
     }

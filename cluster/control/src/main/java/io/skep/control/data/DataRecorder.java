@@ -6,6 +6,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.FormerImages;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -170,9 +171,9 @@ public final class DataRecorder implements Loop {
         if (hasData(before) || hasData(after)) {
             turn.needsRecords = true;
             turn.serviceIds.add(id);
-            if (before != null && after == null) {
-                turn.removedServices.put(id, before);
-            }
+        }
+        if (before != null && after == null) {
+            turn.removedServices.put(id, before);
         }
     }
 
@@ -205,6 +206,7 @@ public final class DataRecorder implements Loop {
         work.pathChanges.forEach(change -> change.accept(transaction));
         work.contents.forEach(answer -> HostPathSurvey.apply(transaction, now, answer));
         work.serviceIds.forEach(ledger::reconcile);
+        work.removedServices.values().forEach(service -> FormerImages.record(transaction, service));
         DataChecks.changes(transaction.state(), work.answers).forEach(ledger::put);
         if (!work.removedNodeIds.isEmpty()) {
             forgetNodes(transaction, work.removedNodeIds);

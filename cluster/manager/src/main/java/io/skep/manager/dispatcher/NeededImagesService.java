@@ -1,13 +1,12 @@
 package io.skep.manager.dispatcher;
 
 import io.grpc.stub.StreamObserver;
-import io.skep.control.model.StackUpdates;
+import io.skep.control.model.ImagesInUse;
 import io.skep.manager.leader.CommandRouter;
 import io.skep.manager.rpc.AsyncResponses;
 import io.skep.wire.ListNeededImagesRequest;
 import io.skep.wire.ListNeededImagesResponse;
 import io.skep.wire.NeededImagesGrpc;
-import java.util.stream.Stream;
 
 /** The NeededImages gRPC service: the images that services run now, or would run after a rollback. */
 public final class NeededImagesService extends NeededImagesGrpc.NeededImagesImplBase {
@@ -23,16 +22,7 @@ public final class NeededImagesService extends NeededImagesGrpc.NeededImagesImpl
                 router.read(),
                 response,
                 state -> ListNeededImagesResponse.newBuilder()
-                        .addAllImages(Stream.concat(
-                                        state.services().values().stream()
-                                                .flatMap(service ->
-                                                        Stream.of(service.getSpec(), service.getPreviousSpec())),
-                                        state.stackUpdates().values().stream().flatMap(StackUpdates::specs))
-                                .map(spec -> spec.getTask().getContainer().getImage())
-                                .filter(image -> !image.isEmpty())
-                                .distinct()
-                                .sorted()
-                                .toList())
+                        .addAllImages(ImagesInUse.ofCluster(state))
                         .build());
     }
 }

@@ -9,6 +9,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.ImagesInUse;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.manager.rpc.Causes;
 import io.skep.manager.rpc.RpcCaller;
@@ -53,8 +54,8 @@ import org.slf4j.LoggerFactory;
  * Relays image blobs from the nodes that have them to the nodes that pull them.
  *
  * <p>Up to {@value #NODES_MAX} nodes are queried in parallel for an image, and the result is cached for a few seconds.
- * Data is streamed at the pace of the requesting node. A worker may pull only the images of its own tasks. A blob that
- * was fetched with registry credentials is served only to a pull with the same credentials.
+ * Data is streamed at the pace of the requesting node. A worker may pull only the images of its own tasks and
+ * deployments. A blob that was fetched with registry credentials is served only to a pull with the same credentials.
  *
  * <p>Blobs are verified by digest, so any node may serve them. Tags cannot be verified, and the node that resolves one
  * decides which code runs. Managers therefore take precedence. A worker's tag is used only if no manager has it and,
@@ -144,9 +145,7 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
 
     private boolean isAuthorized(RpcCaller caller, String image) {
         return caller.identity().isManager()
-                || state.get().tasksOfNode(caller.nodeId()).stream()
-                        .anyMatch(
-                                task -> task.getSpec().getContainer().getImage().equals(image));
+                || ImagesInUse.ofNode(state.get(), caller.nodeId()).anyMatch(image::equals);
     }
 
     /** The stream to the requesting node. Sending blocks until the stream is ready. */

@@ -109,7 +109,9 @@ public final class AuthorizationFilter implements Router.Interceptor {
                 yield AuthorizedStreams.wrap(request.endpoint().handle(call), () -> stillHasRole(task, Role.VIEWER));
             }
             case String route
-            when route.equals("GET /distribution/{name...}/json") || route.equals(StackRoutes.IMAGE_VOLUMES.name()) -> {
+            when route.equals("GET /distribution/{name...}/json")
+                    || route.equals(StackRoutes.IMAGE_VOLUMES.name())
+                    || route.equals(StackRoutes.PULL_IMAGE.name()) -> {
                 String reason = new ImagePolicy(cluster().read(), permissions).denial(call.path("name"));
                 if (reason != null) {
                     throw new ApiException(403, "access denied for " + permissions.callerName() + ": " + reason);

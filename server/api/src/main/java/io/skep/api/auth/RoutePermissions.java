@@ -85,6 +85,7 @@ public final class RoutePermissions {
                 "GET /skep/stack-updates/{id}",
                 "GET /skep/stacks/{name}/progress",
                 "GET /skep/stacks/{name}/history",
+                "GET /skep/stacks/{name}/images",
                 "GET /skep/data",
                 "GET /skep/volume-policy",
                 "GET /skep/volumes",
@@ -102,6 +103,7 @@ public final class RoutePermissions {
                 "GET /skep/files/trees/{digest}",
                 "HEAD /skep/files/trees/{digest}",
                 "POST /skep/volumes/{name}/files/compare",
+                "GET /skep/data/project-node",
                 "GET /skep/volumes/{name}/snapshots",
                 "POST /services/create",
                 "POST /services/{id}/update",
@@ -143,6 +145,8 @@ public final class RoutePermissions {
                 // anyway.
                 "GET /distribution/{name...}/json",
                 "GET /skep/image-volumes/{name...}",
+                "POST /skep/image-pulls/{name...}",
+                "POST /skep/stacks/{name}/images/lookup",
                 "POST /auth",
                 // The registry endpoints check repository ownership themselves.
                 "GET /skep/registry",
@@ -288,6 +292,7 @@ public final class RoutePermissions {
                 "GET /images/search",
                 "POST /images/load",
                 "POST /images/prune",
+                "POST /skep/images/prune",
                 "GET /images/{name...}/json",
                 "GET /images/{name...}/history",
                 "GET /images/{name...}/attestations",

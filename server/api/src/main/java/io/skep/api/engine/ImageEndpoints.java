@@ -70,6 +70,10 @@ public final class ImageEndpoints {
         router.add(
                 StackRoutes.IMAGE_VOLUMES,
                 call -> volumes(call.raw(), call.query().offline()));
+        router.add(
+                StackRoutes.PULL_IMAGE,
+                Router.InputMode.WHOLE,
+                call -> pull(call.raw(), call.path("name"), call.query().platform()));
         router.add("POST", "/auth", this::login);
         router.add("POST", "/commit", this::commit);
     }
@@ -112,7 +116,7 @@ public final class ImageEndpoints {
         return Reply.json(RecordJson.array(summaries));
     }
 
-    private static ImageFilter filter(Filters filters) {
+    static ImageFilter filter(Filters filters) {
         Instant now = Instant.now();
         return new ImageFilter(
                 List.copyOf(filters.get("before")),
@@ -160,6 +164,11 @@ public final class ImageEndpoints {
             return ProgressReply.of(progress -> images.distribution().pullAll(image, platform, auth(call), progress));
         }
         String name = tag.isEmpty() ? image : image + (tag.contains(":") ? "@" : ":") + tag;
+        return pull(call, name, platform);
+    }
+
+    private Reply pull(Call call, String name, String platform) throws InterruptedException {
+        Images images = images();
         return ProgressReply.of(progress -> images.distribution().pull(name, platform, auth(call), progress));
     }
 

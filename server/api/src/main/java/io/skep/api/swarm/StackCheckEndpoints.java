@@ -25,6 +25,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.FormerImages;
 import io.skep.manager.DryRun;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -88,7 +89,8 @@ public final class StackCheckEndpoints {
                 check.rejections,
                 check.results,
                 warnings.stream().map(StackCheckEndpoints::describe).toList(),
-                List.copyOf(paths));
+                List.copyOf(paths),
+                FormerImages.warnings(dataChanges.state(), services));
     }
 
     private static Set<String> mountedPaths(List<Service> services, List<String> paths) {

@@ -213,13 +213,17 @@ public final class Template {
         return Flow.WHOLE;
     }
 
-    /** Returns the items of a range: a map's entries sorted by key, or the integers from 0 up to a count. */
+    /** Returns the items of a range: a list's, a map's entries sorted by key, or the integers from 0 up to a count. */
     private Map<Object, Object> items(Object value) {
         Map<Object, Object> items = new LinkedHashMap<>();
         switch (value) {
             case Map<?, ?> map -> {
                 budget.spend(map.size(), 0);
                 new TreeMap<>(map).forEach(items::put);
+            }
+            case List<?> list -> {
+                budget.spend(list.size(), 0);
+                list.forEach(item -> items.put((long) items.size(), item));
             }
             case Long count
             when count <= STEPS_MAX -> {

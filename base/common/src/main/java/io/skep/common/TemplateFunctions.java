@@ -87,6 +87,10 @@ final class TemplateFunctions {
     private static Object index(List<Object> arguments) {
         Object value = arguments.getFirst();
         for (Object key : arguments.subList(1, arguments.size())) {
+            if (value instanceof List<?> list && key instanceof Long at && at >= 0 && at < list.size()) {
+                value = list.get(at.intValue());
+                continue;
+            }
             if (!(value instanceof Map<?, ?> map)) {
                 throw Template.invalid("can't index " + toText(value));
             }

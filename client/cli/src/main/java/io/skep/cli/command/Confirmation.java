@@ -15,11 +15,16 @@ public final class Confirmation {
      * @param otherwise what holds after any answer but yes, for the error
      */
     public static void require(CommandContext terminal, String otherwise) throws IOException {
+        if (!ask(terminal)) {
+            throw new IOException("not confirmed, and " + otherwise + "; in a script, use --yes");
+        }
+    }
+
+    /** Returns whether the answer is yes. */
+    public static boolean ask(CommandContext terminal) throws IOException {
         terminal.out().print("Continue? [y/N] ");
         terminal.out().flush();
         String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
-        if (answer == null || !answer.strip().matches("(?i)y(es)?")) {
-            throw new IOException("not confirmed, and " + otherwise + "; in a script, use --yes");
-        }
+        return answer != null && answer.strip().matches("(?i)y(es)?");
     }
 }

@@ -70,6 +70,14 @@ public abstract class LifecycleCommand extends ApiCommand {
                 resolver.services());
     }
 
+    final void noteDifferences(ApiClient api, List<ServiceTarget> services) {
+        project.noteDifferences(
+                terminal,
+                api,
+                services,
+                "for edits of mounted files, use skep compose restart; for all edits, skep compose up -d");
+    }
+
     final boolean isWholeStack() {
         return names.isEmpty();
     }
@@ -202,6 +210,7 @@ public abstract class LifecycleCommand extends ApiCommand {
                             || !each.service().has("JobStatus")
                             || each.service().flag("Stopped"))
                     .toList();
+            noteDifferences(api, services);
             for (List<ServiceTarget> stage : ServiceOrder.stages(
                     noDependencies ? services : ServiceOrder.withStoppedDependencies(services, all))) {
                 apply(api, ServiceRoutes.RESTART, "restart", timeout, stage);

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Orders services by their dependencies, which include the service whose network namespace they join. */
-final class ServiceOrder {
+public final class ServiceOrder {
     private ServiceOrder() {}
 
     /** Groups services so that each depends only on those of earlier groups. */
-    static List<List<ServiceTarget>> stages(List<ServiceTarget> services) {
+    public static List<List<ServiceTarget>> stages(List<ServiceTarget> services) {
         List<List<ServiceTarget>> stages = new ArrayList<>();
         List<ServiceTarget> left = new ArrayList<>(services);
         while (!left.isEmpty()) {
@@ -26,6 +26,13 @@ final class ServiceOrder {
 
     /** Adds the stopped services that these need, directly or not. */
     static List<ServiceTarget> withStoppedDependencies(List<ServiceTarget> services, List<ServiceTarget> all) {
+        return withDependencies(services, all).stream()
+                .filter(each -> services.contains(each) || each.service().flag("Stopped"))
+                .toList();
+    }
+
+    /** Adds the services that these need, directly or not. */
+    public static List<ServiceTarget> withDependencies(List<ServiceTarget> services, List<ServiceTarget> all) {
         List<ServiceTarget> needed = new ArrayList<>(services);
         for (int i = 0; i < needed.size(); i++) {
             for (ServiceTarget other : all) {
@@ -34,9 +41,7 @@ final class ServiceOrder {
                 }
             }
         }
-        return needed.stream()
-                .filter(each -> services.contains(each) || each.service().flag("Stopped"))
-                .toList();
+        return needed;
     }
 
     static boolean joinsNetworkOf(ServiceTarget companion, ServiceTarget provider) {

@@ -31,7 +31,7 @@ public record TaskProgress(Outcome outcome, String text) {
                 api, tasks(api, "node", api.get(ApiObjects.path("node", name)).text("ID")), "drained");
     }
 
-    static TaskProgress ofStop(ApiClient api, String name) throws IOException {
+    public static TaskProgress ofStop(ApiClient api, String name) throws IOException {
         return ofShutdown(api, tasks(api, "service", name), "stopped");
     }
 
@@ -121,7 +121,7 @@ public record TaskProgress(Outcome outcome, String text) {
     /** Returns why a service needs no tasks now, or an empty string. */
     static String idleState(JsonView service) {
         if (service.flag("Stopped")) {
-            return "stopped";
+            return service.flag("Down") ? "down" : "stopped";
         }
         return service.text("Spec", "Labels", SkepLabel.SCHEDULE.key()).isBlank() ? "" : "scheduled";
     }

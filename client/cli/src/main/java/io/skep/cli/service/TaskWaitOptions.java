@@ -11,10 +11,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
 /** The options of a command that waits for tasks, and that wait. */
 public final class TaskWaitOptions {
+    public static final int TIMEOUT_DEFAULT_SECONDS = 600;
+
     private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(200), 5);
 
     @Option(
@@ -26,7 +29,15 @@ public final class TaskWaitOptions {
             names = "--wait-timeout",
             paramLabel = "SECONDS",
             description = "Maximum wait for the tasks; 0 for no limit (default: 600)")
-    private int timeoutSeconds = 600;
+    private int timeoutSeconds;
+
+    public TaskWaitOptions() {
+        this(TIMEOUT_DEFAULT_SECONDS);
+    }
+
+    public TaskWaitOptions(int timeoutSeconds) {
+        this.timeoutSeconds = timeoutSeconds;
+    }
 
     /** Reads the progress of a service or node. */
     @FunctionalInterface
@@ -41,8 +52,14 @@ public final class TaskWaitOptions {
      */
     public void await(CommandContext terminal, List<String> names, String activity, Probe probe)
             throws IOException, InterruptedException {
+        await(terminal, terminal.out()::println, names, activity, probe);
+    }
+
+    /** The same, with another receiver for the lines of progress. */
+    public void await(CommandContext terminal, Consumer<String> lines, List<String> names, String activity, Probe probe)
+            throws IOException, InterruptedException {
         if (detach) {
-            names.forEach(name -> terminal.out().println(name + ": " + activity));
+            names.forEach(name -> lines.accept(name + ": " + activity));
             return;
         }
         Instant deadline =
@@ -55,7 +72,7 @@ public final class TaskWaitOptions {
             for (String name : List.copyOf(pending)) {
                 outage.attempt(() -> probe.read(name)).ifPresent(progress -> {
                     if (!progress.text().equals(printed.put(name, progress.text()))) {
-                        terminal.out().println(JsonFields.printable(name + ": " + progress.text()));
+                        lines.accept(JsonFields.printable(name + ": " + progress.text()));
                     }
                     if (progress.outcome() != TaskProgress.Outcome.PENDING) {
                         pending.remove(name);

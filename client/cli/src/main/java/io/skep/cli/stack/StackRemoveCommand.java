@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
         name = "rm",
         description = {
             "Remove the services, secrets, configs and networks of stacks, and wait until their tasks have stopped.",
-            "Volumes are kept, unless you add --volumes."
+            "Volumes are kept, unless you add --volumes. To keep the history and images too, use skep compose down."
         },
         footer = {"skep stack rm shop", "skep stack rm shop --volumes"},
         mixinStandardHelpOptions = true)
@@ -51,7 +51,9 @@ final class StackRemoveCommand implements Callable<Integer> {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
-    @Parameters(paramLabel = "NAME", arity = "1..*", description = "Name of a stack")
+    @Parameters(
+            paramLabel = "NAME",
+            description = "Name of a stack (default: the one that deploy takes from the files in this directory)")
     private List<String> names = new ArrayList<>();
 
     @Option(
@@ -78,6 +80,9 @@ final class StackRemoveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (names.isEmpty()) {
+            names = List.of(StackTarget.ofDirectory(terminal));
+        }
         try (StackApi api = new StackApi(daemon::connect)) {
             StackRemoval removal = new StackRemoval(api, terminal.clock(), output::print);
             if (withVolumes) {
@@ -162,6 +167,14 @@ final class StackRemoveCommand implements Callable<Integer> {
         } else {
             output.print("This deletes these volumes, with the copies that safe updates have made of them:");
             TextTable.lines(rows).forEach(terminal.out()::println);
+        }
+        for (VolumeDetails volume : volumes.deleted()) {
+            // A read-only path is in an unpinned volume, and has nothing that the project lacks.
+            if (!volume.projectPath().isEmpty() && volume.kind() != VolumeDetails.Kind.LOCAL) {
+                output.print(
+                        volume.name() + " has the data of " + volume.projectPath()
+                                + ": what the app has written there is not in your directory, and is deleted. To keep it, run instead: skep compose down --volumes");
+            }
         }
         volumes.kept().forEach((name, reason) -> output.print(name + " is kept: " + reason));
         volumes.warnings().forEach(warning -> terminal.err().println("WARNING: " + JsonFields.printable(warning)));

@@ -25,9 +25,10 @@ final class StackTarget {
     }
 
     String name(CommandContext terminal) throws IOException {
-        if (name != null) {
-            return name;
-        }
+        return name != null ? name : ofDirectory(terminal);
+    }
+
+    static String ofDirectory(CommandContext terminal) throws IOException {
         try {
             return new StackFileOptions()
                     .load(terminal.environment(), new Diagnostics())

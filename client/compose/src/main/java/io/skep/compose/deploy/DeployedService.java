@@ -79,7 +79,7 @@ public record DeployedService(JsonView service, List<JsonView> tasks, Set<String
     /** Returns the state to display for a service without tasks. */
     public String idleState() {
         if (service.flag("Stopped")) {
-            return "stopped";
+            return service.flag("Down") ? "down" : "stopped";
         }
         boolean suspended =
                 mode(spec()).equals("ReplicatedJob") && spec().number("Mode", "ReplicatedJob", "TotalCompletions") == 0;

@@ -20,7 +20,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The volumes that go with some stacks, which may have been removed already. It deletes only those that it has listed.
@@ -59,11 +61,31 @@ public final class StackVolumes {
 
     /** Finds the volumes, and changes nothing. */
     public static StackVolumes find(StackApi api, Collection<String> stacks) throws IOException {
+        return find(api, stacks, true);
+    }
+
+    /** Finds the volumes. Measuring their sizes reads all their directories. */
+    public static StackVolumes find(StackApi api, Collection<String> stacks, boolean sizes) throws IOException {
         StackVolumes found = new StackVolumes(api, stacks);
         Map<String, String> stackOfService = found.readServices();
         found.readMemory();
-        found.readVolumes(stackOfService);
+        found.readVolumes(stackOfService, sizes);
         return found;
+    }
+
+    /** Limits the deletion to the volumes with a matching name. */
+    public void retain(Predicate<String> names) {
+        Stream.of(deleted.keySet(), forgotten, undecided).forEach(each -> each.removeIf(names.negate()));
+    }
+
+    /** Returns whether a volume has the present data of one of a service's anonymous mounts. */
+    public static boolean isAnonymousOf(String service, String volume) {
+        return hasAnonymousName(service, volume) && !SET_ASIDE.matcher(volume).find();
+    }
+
+    private static boolean hasAnonymousName(String service, String volume) {
+        return volume.startsWith(service)
+                && ANONYMOUS.matcher(volume.substring(service.length())).matches();
     }
 
     /** Returns the volumes to delete. */
@@ -137,9 +159,9 @@ public final class StackVolumes {
         }
     }
 
-    private void readVolumes(Map<String, String> stackOfService) throws IOException {
+    private void readVolumes(Map<String, String> stackOfService, boolean sizes) throws IOException {
         ClusterVolumeList listing =
-                api.call(VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(false, true)));
+                api.call(VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(false, sizes)));
         warnings = listing.warnings();
         // A volume is listed before those that keep its replaced data.
         for (VolumeDetails volume : listing.volumes()) {
@@ -179,10 +201,7 @@ public final class StackVolumes {
             return declaredBy.getOrDefault(original, "");
         }
         return users.getOrDefault(name, Map.of()).entrySet().stream()
-                .filter(user -> name.startsWith(user.getKey())
-                        && ANONYMOUS
-                                .matcher(name.substring(user.getKey().length()))
-                                .matches())
+                .filter(user -> hasAnonymousName(user.getKey(), name))
                 .map(Map.Entry::getValue)
                 .findFirst()
                 .orElse(declaredBy.getOrDefault(name, ""));
@@ -210,7 +229,7 @@ public final class StackVolumes {
     }
 
     /**
-     * Deletes as many of the volumes as possible, once the stacks' services are gone.
+     * Deletes as many of the volumes as possible, once the stacks' services are gone or down.
      *
      * @throws IOException with those that are left
      */

@@ -6,6 +6,7 @@ import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.oneoff.OneOffCommands;
 import io.skep.control.volume.ImageVolumeTargets;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -34,15 +35,19 @@ final class ServiceStateCommands {
             case RESTART -> service.getStopped() ? started(transaction.state(), service, now) : restarted(service, now);
             case UNRECOGNIZED -> throw Lookups.invalidArgument();
         };
+        if (request.hasGracePeriod()) {
+            setGracePeriod(transaction, request);
+        }
+        if (request.getAction() == ChangeServiceState.Action.DOWN) {
+            OneOffCommands.removeDetached(transaction, service.getId());
+        }
         if (changed.equals(service)) {
             return CommandResults.of(service);
         }
         if (service.getDown() && !changed.getDown()) {
             ServiceCommands.checkClaims(transaction.state(), changed);
         }
-        if (request.hasGracePeriod()) {
-            setGracePeriod(transaction, request);
-        }
+
         return CommandResults.of(transaction.put(Kind.SERVICE, changed));
     }
 

@@ -108,7 +108,7 @@ public final class VolumePinner implements Loop {
         if (event.kind() == Kind.SERVICE) {
             observeService((Service) event.before(), (Service) event.after());
         } else if (event.after() instanceof Task task) {
-            if (event.before() == null && task.getOneOff().getOwnSpec()) {
+            if (event.before() == null && (task.getOneOff().getOwnSpec() || isOfDownService(state, task))) {
                 turn.variants.add(task);
             } else if (event.before() == null && mayNeedRecord(state, task)) {
                 turn.servicesToCheck.add(task.getServiceId());
@@ -120,8 +120,17 @@ public final class VolumePinner implements Loop {
         }
     }
 
+    private static boolean isOfDownService(ClusterState state, Task task) {
+        Service service =
+                task.hasOneOff() ? state.services().get(task.getOneOff().getServiceId()) : null;
+        return service != null && service.getDown();
+    }
+
     private void observeService(@Nullable Service before, @Nullable Service after) {
         if (before != null && after != null && before.getSpec().equals(after.getSpec())) {
+            if (before.getDown() && !after.getDown()) {
+                turn.serviceChanged(after.getId());
+            }
             return;
         }
         if (before != null) {
@@ -177,23 +186,23 @@ public final class VolumePinner implements Loop {
         if (service == null) {
             return;
         }
-        Service.Builder variant = service.toBuilder();
+        Service.Builder variant = service.toBuilder().clearDown();
         variant.getSpecBuilder()
                 .setAnnotations(task.getServiceAnnotations())
                 .getTaskBuilder()
                 .getContainerBuilder()
                 .clearMounts()
                 .addAllMounts(task.getSpec().getContainer().getMountsList().stream()
-                        .filter(mount -> mount.getSource().isEmpty()
-                                ? service.getSpec()
+                        .filter(mount -> service.getSpec()
                                         .getTask()
                                         .getContainer()
                                         .getMountsList()
                                         .contains(mount)
-                                : stackOf(service)
-                                        .equals(mount.getVolumeOptions()
-                                                .getLabelsMap()
-                                                .get(STACK_LABEL)))
+                                || (!mount.getSource().isEmpty()
+                                        && stackOf(service)
+                                                .equals(mount.getVolumeOptions()
+                                                        .getLabelsMap()
+                                                        .get(STACK_LABEL))))
                         .toList());
         check(transaction, now, variant.build());
     }
@@ -201,10 +210,15 @@ public final class VolumePinner implements Loop {
     private void check(Transaction transaction, Instant now, Service service) {
         for (NamedMount mount : VolumeRecords.mounts(transaction.state(), service)) {
             VolumeRecord volume = transaction.state().volumes().get(mount.name());
+            if (volume == null && service.getDown()) {
+                // A volume that was removed stays so until the service starts.
+                continue;
+            }
             if (volume != null) {
                 if (turn.changedServices.contains(service.getId())) {
                     update(transaction, service, mount, volume);
                 }
+
             } else if (mount.isAnonymous()) {
                 AnonymousVolumes.adopt(
                         transaction,

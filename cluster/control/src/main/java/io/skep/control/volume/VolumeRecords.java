@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -204,24 +205,31 @@ public final class VolumeRecords {
     }
 
     /**
-     * Checks that no service mounts a volume. Reads all services.
+     * Checks that no service mounts a volume, except for those that are down. Reads all services.
      *
      * @throws CommandException naming the services
      */
     public static void requireUnused(ClusterState state, String name) {
-        Set<String> services = serviceNames(state).get(name);
+        Set<String> services =
+                serviceNames(state, service -> !service.getDown()).get(name);
         if (services != null) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
                     "volume " + name + " is in use by service " + String.join(", ", services)
-                            + "; remove the service or its mount first");
+                            + "; remove the service or its mount first, or run: skep compose down");
         }
     }
 
     /** Returns the names of the services that mount each local named volume. Reads all services. */
     public static Map<String, Set<String>> serviceNames(ClusterState state) {
+        return serviceNames(state, _ -> true);
+    }
+
+    /** The same for some of the services. */
+    public static Map<String, Set<String>> serviceNames(ClusterState state, Predicate<Service> included) {
         Map<String, Set<String>> names = new TreeMap<>();
-        for (Service service : state.services().values()) {
+        for (Service service :
+                state.services().values().stream().filter(included).toList()) {
             for (NamedMount mount : mounts(state, service)) {
                 names.computeIfAbsent(mount.name(), _ -> new TreeSet<>()).add(DisplayFormat.serviceName(service));
             }

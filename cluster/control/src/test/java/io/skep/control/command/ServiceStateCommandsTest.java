@@ -32,11 +32,15 @@ class ServiceStateCommandsTest {
         return NetworkModeCluster.spec(name);
     }
 
-    private void change(Action action, String name) {
-        services.run(Command.newBuilder()
+    private Command.Builder command(Action action, String name) {
+        return Command.newBuilder()
                 .setChangeServiceState(ChangeServiceState.newBuilder()
                         .setServiceId(services.service(name).getId())
-                        .setAction(action)));
+                        .setAction(action));
+    }
+
+    private void change(Action action, String name) {
+        services.run(command(action, name));
         cluster.advance(Duration.ofSeconds(30));
     }
 
@@ -108,6 +112,49 @@ class ServiceStateCommandsTest {
         assertThat(cluster.tasks(_ -> true))
                 .extracting(task -> task.getStatus().getState())
                 .containsExactlyInAnyOrder(TaskState.SHUTDOWN, TaskState.COMPLETE);
+    }
+
+    @Test
+    void downFreesThePortUntilTheServiceStarts() {
+        services.create(published("web"));
+        change(Action.DOWN, "web");
+        change(Action.STOP, "web");
+        cluster.changeLeader();
+        assertThat(cluster.tasks(_ -> true)).isEmpty();
+        assertThat(findings()).isEmpty();
+
+        services.create(published("other"));
+        assertThat(services.running("other")).hasSize(1);
+        services.update("web", spec -> spec.getAnnotationsBuilder().putLabels("a", "b"));
+        for (Action action : List.of(Action.START, Action.RESTART, Action.CREATE)) {
+            assertThat(cluster.attempt(command(action, "web"))).as("%s", action).isFalse();
+        }
+
+        change(Action.DOWN, "other");
+        change(Action.CREATE, "web");
+        assertThat(running()).isEmpty();
+        assertThat(services.rejection(published("third"))).contains("already in use by service 'web'");
+        change(Action.START, "web");
+        assertThat(running().getFirst().getEndpoint().getPorts(0).getPublishedPort())
+                .isEqualTo(8080);
+    }
+
+    private static ServiceSpec.Builder published(String name) {
+        ServiceSpec.Builder spec = spec(name);
+        spec.getEndpointBuilder().addPortsBuilder().setTargetPort(80).setPublishedPort(8080);
+        return spec;
+    }
+
+    @Test
+    void aJobRunsAgainAfterDown() {
+        services.create(job());
+        change(Action.DOWN, "web");
+        assertThat(cluster.tasks(_ -> true)).isEmpty();
+
+        change(Action.START, "web");
+        assertThat(cluster.tasks(_ -> true))
+                .extracting(task -> task.getStatus().getState())
+                .containsExactly(TaskState.COMPLETE);
     }
 
     private static ServiceSpec.Builder job() {

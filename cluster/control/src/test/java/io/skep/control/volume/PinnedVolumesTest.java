@@ -581,7 +581,8 @@ final class PinnedVolumesTest {
                 .setUpdateVolume(
                         UpdateVolume.newBuilder().setName("data").setRemove(UpdateVolume.Remove.getDefaultInstance()));
         assertThat(cluster.rejection(remove))
-                .isEqualTo("volume data is in use by service db; remove the service or its mount first");
+                .isEqualTo(
+                        "volume data is in use by service db; remove the service or its mount first, or run: skep compose down");
 
         cluster.remove(DB);
         run(remove);

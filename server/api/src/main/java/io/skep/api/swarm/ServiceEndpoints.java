@@ -266,7 +266,8 @@ public final class ServiceEndpoints {
     }
 
     private ServiceRoutes.ChangedService changeState(
-            TypedCall<ServiceRoutes.StateQuery, ?, ?> call, ChangeServiceState.Action action) {
+            TypedCall<ServiceRoutes.StateQuery, ?, ?> call, ChangeServiceState.Action action)
+            throws InterruptedException {
         Service service = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
         ChangeServiceState.Builder change =
                 ChangeServiceState.newBuilder().setServiceId(service.getId()).setAction(action);
@@ -277,7 +278,13 @@ public final class ServiceEndpoints {
         if (!seconds.isEmpty()) {
             change.getGracePeriodBuilder().setSeconds(Long.parseLong(seconds));
         }
-        clusterProvider.execute(command -> command.setChangeServiceState(change));
+        if (service.getDown()) {
+            // Its volumes may have been removed, and created again on any node.
+            VolumeSurveyor.Result volumes = surveyor.forService(service.getId(), service.getSpec());
+            clusterProvider.execute(command -> volumes.addTo(command).setChangeServiceState(change));
+        } else {
+            clusterProvider.execute(command -> command.setChangeServiceState(change));
+        }
         return new ServiceRoutes.ChangedService(service.getId());
     }
 

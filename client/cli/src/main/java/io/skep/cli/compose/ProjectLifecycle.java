@@ -1,0 +1,107 @@
+package io.skep.cli.compose;
+
+import io.skep.apitypes.ApiRoute;
+import io.skep.apitypes.service.ServiceRoutes;
+import io.skep.cli.ps.ListedContainer;
+import io.skep.cli.service.ServiceOrder;
+import io.skep.cli.service.ServiceTarget;
+import io.skep.cli.service.TaskProgress;
+import io.skep.cli.service.TaskWaitOptions;
+import io.skep.common.label.SkepLabel;
+import io.skep.compose.deploy.DeployedService;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Changes the state of a project's services, and waits as long as Compose would. */
+final class ProjectLifecycle {
+    private final ComposeSession session;
+    private final ServiceRoutes.StateQuery query;
+
+    /** @param graceSeconds replaces the services' stop grace period; negative for no limit */
+    ProjectLifecycle(ComposeSession session, @Nullable Integer graceSeconds) {
+        this.session = session;
+        this.query = new ServiceRoutes.StateQuery(
+                graceSeconds == null ? "" : graceSeconds < 0 ? "999999" : graceSeconds.toString());
+    }
+
+    /** Stops services, each before those that it depends on. */
+    void stop(List<ServiceTarget> services) throws IOException, InterruptedException {
+        end(ServiceRoutes.STOP, "stop", services);
+    }
+
+    void takeDown(List<ServiceTarget> services) throws IOException, InterruptedException {
+        if (!services.isEmpty() && !session.api().features().allDeployments()) {
+            throw new IOException(
+                    "removing a service's containers needs feature level 7 on all managers; upgrade Skep on them, or run skep compose stop, which keeps the ports");
+        }
+        end(ServiceRoutes.DOWN, "take down", services);
+    }
+
+    private void end(ApiRoute<ServiceRoutes.StateQuery, ?, ?> route, String action, List<ServiceTarget> services)
+            throws IOException, InterruptedException {
+        for (List<ServiceTarget> stage : ServiceOrder.stages(services).reversed()) {
+            for (ServiceTarget service : stage) {
+                send(route, action, service);
+            }
+            await(stage, "stopping", 0, name -> TaskProgress.ofStop(session.api(), name));
+        }
+    }
+
+    void send(ApiRoute<ServiceRoutes.StateQuery, ?, ?> route, String action, ServiceTarget service) throws IOException {
+        if (session.dryRun()) {
+            session.progress("Would " + action + " " + service.name());
+        } else {
+            session.api().call(route.at(service.id()).withQuery(query));
+        }
+    }
+
+    /** Starts a service unless it runs, also one that has exited by itself. */
+    void start(ServiceTarget service, List<ListedContainer> containers) throws IOException {
+        List<ListedContainer> own = replicas(containers, service.name());
+        boolean stopped = service.service().flag("Stopped");
+        if (stopped) {
+            send(ServiceRoutes.START, "start", service);
+        }
+        boolean completedJob = service.service().has("JobStatus")
+                && own.stream()
+                        .allMatch(each -> DeployedService.state(each.task()).equals("complete"));
+        if (hasExited(service, containers) && (!stopped || completedJob)) {
+            send(ServiceRoutes.RESTART, "start", service);
+        }
+    }
+
+    /** Returns whether all of a service's containers have ended, and nothing is going to start another. */
+    static boolean hasExited(ServiceTarget service, List<ListedContainer> containers) {
+        List<ListedContainer> own = replicas(containers, service.name());
+        return !own.isEmpty()
+                && !isScheduled(service)
+                && own.stream().allMatch(each -> !each.replaced() && DeployedService.hasEnded(each.task()));
+    }
+
+    static boolean isScheduled(ServiceTarget service) {
+        return !service.service()
+                .text("Spec", "Labels", SkepLabel.SCHEDULE.key())
+                .isBlank();
+    }
+
+    static List<ListedContainer> replicas(List<ListedContainer> containers, String service) {
+        return containers.stream()
+                .filter(each -> !each.isOneOff() && each.owner().name().equals(service))
+                .toList();
+    }
+
+    /** @param timeoutSeconds 0 for no limit */
+    void await(List<ServiceTarget> services, String activity, int timeoutSeconds, TaskWaitOptions.Probe probe)
+            throws IOException, InterruptedException {
+        if (!session.dryRun()) {
+            new TaskWaitOptions(timeoutSeconds)
+                    .await(
+                            session.terminal(),
+                            session::progress,
+                            services.stream().map(ServiceTarget::name).toList(),
+                            activity,
+                            probe);
+        }
+    }
+}

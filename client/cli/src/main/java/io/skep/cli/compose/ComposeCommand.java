@@ -44,9 +44,11 @@ public final class ComposeCommand implements Runnable {
 
     @Option(
             names = {"-v", "--version"},
-            versionHelp = true,
             description = "Print version information and exit.")
-    private boolean unusedVersion;
+    private boolean showsVersion;
+
+    @Option(names = "--short", hidden = true)
+    private boolean numberOnly;
 
     private ComposeCommand(CommandContext raw, Supplier<String> version) {
         this.raw = raw;
@@ -55,8 +57,12 @@ public final class ComposeCommand implements Runnable {
 
     private Map<String, Supplier<ComposeVerb>> verbs() {
         Map<String, Supplier<ComposeVerb>> verbs = new TreeMap<>();
+        verbs.put("build", ComposeBuildCommand::new);
+        verbs.put("config", ComposeConfigCommand::new);
+        verbs.put("create", ComposeCreateCommand::new);
         verbs.put("images", ComposeImagesCommand::new);
         verbs.put("pull", ComposePullCommand::new);
+        verbs.put("push", ComposePushCommand::new);
         verbs.put("up", ComposeUpCommand::new);
         verbs.put("version", () -> new ComposeVersionCommand(version.get()));
         return verbs;
@@ -70,7 +76,7 @@ public final class ComposeCommand implements Runnable {
             verbs.keySet().retainAll(arguments);
         }
         CommandLine command = new CommandLine(compose);
-        command.getCommandSpec().versionProvider(() -> new String[] {ComposeVersionCommand.describe(version.get())});
+
         verbs.forEach((name, supplier) -> {
             ComposeVerb verb = supplier.get();
             CommandLine subcommand = new CommandLine(verb).setStopAtPositional(verb.takesCommand());
@@ -86,6 +92,10 @@ public final class ComposeCommand implements Runnable {
 
     @Override
     public void run() {
-        spec.commandLine().usage(spec.commandLine().getOut());
+        if (showsVersion) {
+            raw.out().println(ComposeVersionCommand.describe(version.get(), numberOnly));
+        } else {
+            spec.commandLine().usage(spec.commandLine().getOut());
+        }
     }
 }

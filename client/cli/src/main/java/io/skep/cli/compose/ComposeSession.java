@@ -13,6 +13,7 @@ import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -95,13 +96,17 @@ final class ComposeSession implements AutoCloseable {
         ComposeProject project = ComposeLoader.load(input(diagnostics), services, diagnostics);
         name = project.name();
         variables = project.variables();
+        requireServices(project, services);
+        return project;
+    }
+
+    static void requireServices(ComposeProject project, Collection<String> services) throws IOException {
         for (String service : services) {
             if (!project.services().containsKey(service)) {
                 throw new IOException("no such service: " + service + "; the files have "
                         + String.join(", ", project.services().keySet()));
             }
         }
-        return project;
     }
 
     ComposeInput input(Diagnostics diagnostics) throws IOException {
@@ -148,6 +153,10 @@ final class ComposeSession implements AutoCloseable {
 
     boolean dryRun() {
         return options.dryRun;
+    }
+
+    void silence() {
+        options.progress = ComposeOptions.Progress.QUIET;
     }
 
     boolean isQuiet() {

@@ -1,30 +1,85 @@
 package io.skep.cli.compose;
 
+import io.skep.compose.deploy.StackPlan;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code skep compose up}: deploys and starts the project's services. */
-@Command(name = "up", description = "Create, update and start services.", footer = "skep compose up -d")
+@Command(
+        name = "up",
+        description = {
+            "Create, update and start services.",
+            "Keeps each image until a pull or an edit, and rolls nothing back. Without -d, it prints the logs, and Ctrl-C stops the services."
+        },
+        footer = {"skep compose up -d", "skep compose up --wait --build web"})
 final class ComposeUpCommand extends ComposeVerb {
-    @Parameters(paramLabel = "SERVICE", description = "Service, with its dependencies (default: all)")
-    private List<String> services = new ArrayList<>();
+    @Mixin
+    private CreationOptions options = new CreationOptions();
 
     @Option(
             names = {"-d", "--detach"},
             description = "Exit once the containers have started")
     private boolean detach;
 
-    @Option(names = "--wait", description = "Exit once the services are healthy")
+    @Option(names = "--wait", description = "Exit once the services run and are healthy")
     private boolean wait;
+
+    @Option(
+            names = "--wait-timeout",
+            paramLabel = "SECONDS",
+            description = "Longest time to wait (default: until a health check has used up its retries)")
+    private int waitSeconds;
+
+    @Option(
+            names = {"-t", "--timeout"},
+            paramLabel = "SECONDS",
+            description = "Time until a stopping container is killed (default: its stop_grace_period)")
+    private @Nullable Integer stopSeconds;
+
+    @Option(names = "--no-deps", description = "Leave out the services that these depend on")
+    private boolean noDependencies;
+
+    @Option(
+            names = "--always-recreate-deps",
+            description = "Replace the containers of those services, also if nothing has changed")
+    private boolean recreatesDependencies;
+
+    @Option(names = "--safe", description = "Update as skep stack deploy --safe does, and exit with the verdict")
+    private boolean safe;
+
+    @Option(names = "--no-start", description = "Start nothing, as skep compose create")
+    private boolean noStart;
+
+    @Option(names = "--quiet-build", description = "Print the output of a build only if it fails")
+    private boolean quietBuild;
+
+    @Override
+    boolean supportsDryRun() {
+        return true;
+    }
 
     @Override
     int run(ComposeSession session) throws IOException, InterruptedException {
-        ProjectDeployment deployment = session.deployment(services);
-        deployment.up(deployment.plan(), wait || !detach);
+        if (waitSeconds < 0) {
+            throw new IOException("invalid --wait-timeout " + waitSeconds + ": expected 0 or more seconds");
+        }
+        CreationOptions.reject(safe && noStart, "--safe and --no-start");
+        ProjectDeployment deployment = options.deployment(session, false, recreatesDependencies);
+        deployment.dependencies(!noDependencies);
+        deployment.quietBuild(quietBuild);
+        deployment.timeouts(waitSeconds == 0 ? null : Duration.ofSeconds(waitSeconds), stopSeconds);
+        StackPlan plan = deployment.plan();
+        if (noStart) {
+            deployment.create(plan);
+        } else if (safe) {
+            deployment.upSafely(plan);
+        } else {
+            deployment.up(plan, wait || !detach);
+        }
         return 0;
     }
 }

@@ -1,6 +1,9 @@
 package io.skep.cli.compose;
 
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.stack.StackOutput;
+import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.SafeUpdateFailedException;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -47,7 +50,13 @@ abstract class ComposeVerb implements Callable<Integer> {
             if (session.dryRun() && !supportsDryRun()) {
                 throw new IOException(spec.qualifiedName() + " does not support --dry-run; nothing was changed");
             }
-            return run(session);
+            try {
+                return run(session);
+            } catch (SafeUpdateFailedException e) {
+                throw new StackOutput(session.terminal()).explain(e);
+            } catch (DeployFailedException e) {
+                throw new StackOutput(session.terminal()).explain(e);
+            }
         }
     }
 }

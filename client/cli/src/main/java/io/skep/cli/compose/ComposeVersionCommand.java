@@ -32,8 +32,8 @@ final class ComposeVersionCommand extends ComposeVerb {
         this.client = client;
     }
 
-    static String describe(String client) {
-        return "Skep Compose version v" + FOLLOWED + " (compatible; " + client + ")";
+    static String describe(String client, boolean numberOnly) {
+        return numberOnly ? FOLLOWED : "Skep Compose version v" + FOLLOWED + " (compatible; " + client + ")";
     }
 
     @Override
@@ -46,7 +46,7 @@ final class ComposeVersionCommand extends ComposeVerb {
         if (format == Format.JSON && !numberOnly) {
             session.terminal().printJson(Map.of("version", "v" + FOLLOWED));
         } else {
-            session.terminal().out().println(numberOnly ? FOLLOWED : describe(client));
+            session.terminal().out().println(describe(client, numberOnly));
         }
         return 0;
     }

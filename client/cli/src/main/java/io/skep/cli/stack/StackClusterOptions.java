@@ -1,8 +1,8 @@
 package io.skep.cli.stack;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.SizeConverter;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.ByteSizes;
 import io.skep.common.ControlCharacters;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.DockerLogins;
@@ -19,9 +19,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.TypeConversionException;
 
 /** The options that say how a stack is compared with a cluster. As in docker stack deploy, -c is not the context. */
 final class StackClusterOptions {
@@ -62,17 +60,6 @@ final class StackClusterOptions {
     private long shipBytesMax = ShippingOptions.DEFAULT_BYTES_MAX;
 
     private @Nullable DaemonClient daemon;
-
-    static final class SizeConverter implements ITypeConverter<Long> {
-        @Override
-        public Long convert(String text) {
-            try {
-                return ByteSizes.parse(text);
-            } catch (IllegalArgumentException e) {
-                throw new TypeConversionException(e.getMessage());
-            }
-        }
-    }
 
     /** Returns none for the whole stack. */
     List<String> services() {

@@ -20,6 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The service changes of a plan whose objects are stored, as one deployment on the leader. */
 public final class LeaderDeployment {
+    /** Follows a deployment that has just been submitted. */
+    @FunctionalInterface
+    interface Follower {
+        void follow(DeploymentWatch watch) throws IOException, InterruptedException;
+    }
+
     private final StackApi api;
     private final StackPlan plan;
     private final PlannedObjects objects;
@@ -45,7 +51,7 @@ public final class LeaderDeployment {
         } catch (ApiStatusException e) {
             throw cleanUpAfter(e);
         }
-        follow(update, true);
+        follow(update, true, DeploymentWatch::awaitSubmission);
     }
 
     StackDeployment submit(Submission submission, @Nullable ObjectIds objectIds) throws IOException {
@@ -82,10 +88,11 @@ public final class LeaderDeployment {
         return error;
     }
 
-    void follow(StackDeployment update, boolean removesObjects) throws IOException, InterruptedException {
+    void follow(StackDeployment update, boolean removesObjects, Follower follower)
+            throws IOException, InterruptedException {
         DeploymentWatch watch = new DeploymentWatch(api, update, waiting, progress, plan, waiter);
         try {
-            watch.awaitSubmission();
+            follower.follow(watch);
         } finally {
             if (watch.isUndone()) {
                 objects.undo(removesObjects);

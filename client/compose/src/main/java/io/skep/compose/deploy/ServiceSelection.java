@@ -100,10 +100,8 @@ public final class ServiceSelection {
     }
 
     private static List<String> dependencies(StackModel.Service service) {
-        return Stream.of(new JsonView(service.spec())
-                        .text("Labels", SkepLabel.DEPENDS_ON.key())
-                        .split(",", -1))
-                .map(entry -> entry.strip().replaceFirst("[:?].*", ""))
+        return DependencyEntry.of(service.spec()).stream()
+                .map(DependencyEntry::service)
                 .toList();
     }
 

@@ -25,15 +25,16 @@ public final class SpecEdits {
         return copy;
     }
 
-    /** Adds the IDs of secrets and configs, looking up each name with {@code ids}. */
+    /** Adds the IDs of secrets and configs, looking up each name with {@code ids}. An unknown name keeps its ID. */
     static Map<String, Object> withIds(Map<String, Object> spec, BiFunction<DataKind, String, String> ids) {
         Map<String, Object> result = spec;
         JsonView container = new JsonView(spec).at(TASK, CONTAINER);
         for (DataKind kind : DataKind.values()) {
             List<Object> references = new ArrayList<>();
             for (JsonView reference : container.list(kind.field("s"))) {
+                String id = ids.apply(kind, reference.text(kind.field("Name")));
                 references.add(with(
-                        reference.fields(), ids.apply(kind, reference.text(kind.field("Name"))), kind.field("ID")));
+                        reference.fields(), id.isEmpty() ? reference.text(kind.field("ID")) : id, kind.field("ID")));
             }
             result = with(result, references, TASK, CONTAINER, kind.field("s"));
         }

@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a stack's images on the manager, and pushes them to the cluster registry if it is enabled. The docker CLI
@@ -37,6 +39,7 @@ public final class StackBuilds {
     private final DockerRunner docker;
     private final Diagnostics diagnostics;
     private final Consumer<String> progress;
+    private @Nullable RegistryOverview registry;
 
     public StackBuilds(StackApi api, DockerRunner docker, Diagnostics diagnostics, Consumer<String> progress) {
         this.api = api;
@@ -48,32 +51,50 @@ public final class StackBuilds {
     /** Returns the images by the name of their service. */
     public Map<String, ServiceImage> build(StackModel stack) throws IOException, InterruptedException {
         Map<String, ServiceImage> images = new HashMap<>();
-        RegistryOverview registry = api.call(RegistryRoutes.STATUS.at());
         for (StackModel.Service service : stack.services()) {
-            StackModel.Build build = service.build();
-            if (build == null) {
-                continue;
-            }
-            // Without a host, nodes would look for the image on Docker Hub first.
-            String host = registry.enabled() ? "localhost:" + registry.port() : "localhost";
-            String tag = service.image().startsWith(host + "/")
-                    ? ServiceImage.familiar(service.image())
-                    : host + "/" + build.repository() + ":latest";
-            progress.accept("Building the image of service " + service.name());
-            List<String> arguments = new ArrayList<>(List.of("build", "--tag=" + tag));
-            arguments.addAll(build.arguments());
-            require(service, "build", docker.run(arguments, build.environment(), build.dockerfile()));
-            if (registry.enabled()) {
-                require(service, "push", docker.run(List.of("push", "--quiet", tag), Map.of(), ""));
-                images.put(service.name(), ServiceImage.resolve(api, tag, ""));
-            } else {
-                images.put(service.name(), stored(tag, build));
-                diagnostics.note(
-                        service.origin().get("build"),
-                        "Skep nodes fetch the image from this manager; to replicate it, and keep it for a rollback, run: skep registry up");
+            if (service.build() != null) {
+                images.put(service.name(), build(service, List.of()));
             }
         }
         return images;
+    }
+
+    /**
+     * Builds the image of a service that has a build, with options for {@code docker build} that win over the files.
+     */
+    public ServiceImage build(StackModel.Service service, List<String> options)
+            throws IOException, InterruptedException {
+        StackModel.Build build = Objects.requireNonNull(service.build());
+        String tag = tag(service);
+        progress.accept("Building the image of service " + service.name());
+        List<String> arguments = new ArrayList<>(List.of("build", "--tag=" + tag));
+        arguments.addAll(build.arguments());
+        arguments.addAll(arguments.size() - 1, options);
+        require(service, "build", docker.run(arguments, build.environment(), build.dockerfile()));
+        if (registry().enabled()) {
+            require(service, "push", docker.run(List.of("push", "--quiet", tag), Map.of(), ""));
+            return ServiceImage.resolve(api, tag, "");
+        }
+        diagnostics.note(
+                service.origin().get("build"),
+                "Skep nodes fetch the image from this manager; to replicate it, and keep it for a rollback, run: skep registry up");
+        return stored(tag, build);
+    }
+
+    /** Returns the name under which the nodes find the built image of a service. */
+    public String tag(StackModel.Service service) throws IOException {
+        // Without a host, nodes would look for the image on Docker Hub first.
+        String host = registry().enabled() ? "localhost:" + registry().port() : "localhost";
+        return service.image().startsWith(host + "/")
+                ? ServiceImage.familiar(service.image())
+                : host + "/" + Objects.requireNonNull(service.build()).repository() + ":latest";
+    }
+
+    private RegistryOverview registry() throws IOException {
+        if (registry == null) {
+            registry = api.call(RegistryRoutes.STATUS.at());
+        }
+        return registry;
     }
 
     private ServiceImage stored(String tag, StackModel.Build build) throws IOException {

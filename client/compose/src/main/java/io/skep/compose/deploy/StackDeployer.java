@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  */
 public final class StackDeployer {
     public static final Duration TIMEOUT_DEFAULT = Duration.ofMinutes(15);
-    private static final Duration TIMEOUT_MAX = Duration.ofHours(24);
+    static final Duration TIMEOUT_MAX = Duration.ofHours(24);
 
     /** The feature level at which the leader carries out plain deployments too. */
     public static final int LEADER_LEVEL = 6;
@@ -107,7 +107,16 @@ public final class StackDeployer {
      */
     public void deploy(StackPlan plan, Submission submission, Waiting waiting)
             throws IOException, InterruptedException {
-        ClusterFeatures features = api.features();
+        deploy(plan, submission, waiting, api.features(), DeploymentWatch::awaitSubmission);
+    }
+
+    void deploy(
+            StackPlan plan,
+            Submission submission,
+            Waiting waiting,
+            ClusterFeatures features,
+            LeaderDeployment.Follower follower)
+            throws IOException, InterruptedException {
         PlannedStates.requireSupported(plan, features);
         if (features.level() < LEADER_LEVEL) {
             legacy.deploy(plan, submission, waiting);
@@ -134,7 +143,7 @@ public final class StackDeployer {
             }
             throw deployment.cleanUpAfter(e);
         }
-        deployment.follow(update, false);
+        deployment.follow(update, false, follower);
         if (!submission.safe()) {
             deployment.awaitAllServices();
         }

@@ -95,6 +95,10 @@ public record StackPlan(
                         step.currentState(),
                         state.apply(step)))
                 .toList();
+        return withServices(steps);
+    }
+
+    StackPlan withServices(List<ServiceStep> steps) {
         return new StackPlan(name, removals, networks, data, steps, uploads, leftData);
     }
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -115,10 +116,12 @@ public final class ComposeLoader {
         }
         Map<String, ComposeNode> active = new LinkedHashMap<>();
         Map<String, ComposeNode> inactive = new LinkedHashMap<>();
+        Set<String> allProfiles = new TreeSet<>();
         for (Map.Entry<String, ComposeNode> entry :
                 root.get("services").members().entrySet()) {
             ComposeNode service = entry.getValue();
             List<String> needed = service.get("profiles").texts();
+            allProfiles.addAll(needed);
             if (needed.isEmpty() || profiles.contains("*") || needed.stream().anyMatch(profiles::contains)) {
                 active.put(entry.getKey(), completed(service.without("profiles"), variables));
             } else {
@@ -128,7 +131,13 @@ public final class ComposeLoader {
         active.replaceAll((_, service) -> withConditions(withoutOptional(service, active.keySet())));
         root = root.with("services", root.get("services").withValue(active));
         return new ComposeProject(
-                name, defaultName, withoutUnused(root, active, inactive), inactive.keySet(), variables, files);
+                name,
+                defaultName,
+                withoutUnused(root, active, inactive),
+                inactive.keySet(),
+                allProfiles,
+                variables,
+                files);
     }
 
     private String defaultName(Map<String, String> variables) throws YamlException {

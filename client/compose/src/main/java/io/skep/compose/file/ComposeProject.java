@@ -14,12 +14,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param defaultName the name that the stack has if the command gives none
  * @param inactiveServices the services whose profiles are not active
+ * @param profiles all that the services name, active or not
  */
 public record ComposeProject(
         String name,
         String defaultName,
         ComposeNode root,
         Set<String> inactiveServices,
+        Set<String> profiles,
         Map<String, String> variables,
         ProjectFiles files) {
     public Map<String, ComposeNode> services() {
@@ -49,11 +51,26 @@ public record ComposeProject(
                     .toList();
             return changed.isEmpty() ? service : service.with("volumes", mounts.withValue(changed));
         });
+        return withServices(services);
+    }
+
+    /** Returns a project in which these services have these numbers of replicas. */
+    public ComposeProject withScales(Map<String, Long> scales) {
+        Map<String, ComposeNode> services = services();
+        scales.forEach((key, count) -> services.computeIfPresent(
+                key,
+                (_, service) -> service.with("scale", service.get("scale").withValue(count))
+                        .with("deploy", service.get("deploy").without("replicas"))));
+        return withServices(services);
+    }
+
+    private ComposeProject withServices(Map<String, ComposeNode> services) {
         return new ComposeProject(
                 name,
                 defaultName,
                 root.with("services", root.get("services").withValue(services)),
                 inactiveServices,
+                profiles,
                 variables,
                 files);
     }

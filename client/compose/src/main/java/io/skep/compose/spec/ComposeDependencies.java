@@ -108,7 +108,7 @@ final class ComposeDependencies {
         return List.copyOf(done);
     }
 
-    private Map<String, ComposeNode> needed(String key) {
+    Map<String, ComposeNode> needed(String key) {
         return edges.getOrDefault(key, Map.of());
     }
 }

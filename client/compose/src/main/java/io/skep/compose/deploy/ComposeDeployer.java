@@ -1,0 +1,208 @@
+package io.skep.compose.deploy;
+
+import io.skep.apitypes.cluster.ClusterFeatures;
+import io.skep.apitypes.service.RunState;
+import io.skep.apitypes.service.ServiceRoutes;
+import io.skep.apitypes.service.ServiceRoutes.StateQuery;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.stack.StackDeployment.Phase;
+import io.skep.compose.deploy.StackPlan.ServiceStep;
+import io.skep.http.PollLoop;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Carries out one plan for {@code skep compose}, which returns before the leader's verdict and rolls nothing back. */
+public final class ComposeDeployer {
+    private final StackApi api;
+    private final StackDeployer deployer;
+    private final StackPlan plan;
+    private final @Nullable Duration timeout;
+    private final Consumer<String> progress;
+    private final StackDeployer.Waiting waiting;
+    private final ClusterFeatures features;
+    private final Set<String> notes = new HashSet<>();
+
+    /** Null if the managers cannot tell when a container has started, so that the verdict is awaited instead. */
+    private final @Nullable StartWatch start;
+
+    private boolean submitting;
+    private boolean hidesDownloads;
+
+    /** @param timeout see {@link StartWatch} */
+    public ComposeDeployer(
+            StackApi api,
+            LegacyEngine legacy,
+            StackPlan plan,
+            @Nullable Duration timeout,
+            InstantSource clock,
+            Consumer<String> progress)
+            throws IOException {
+        this.api = api;
+        this.deployer = new StackDeployer(api, legacy, progress);
+        this.plan = plan;
+        this.timeout = timeout;
+        this.progress = progress;
+        this.features = api.features();
+        this.start = features.allDeployments() ? new StartWatch(api, plan.name(), timeout, clock, progress) : null;
+        // After its timeout, the leader would no longer deploy the services that wait for a migration.
+        Duration verdict = dependencies(plan).anyMatch(DependencyEntry::requiresCompletion)
+                ? StackDeployer.TIMEOUT_MAX
+                : StackDeployer.TIMEOUT_DEFAULT;
+        boolean given = timeout != null && (start == null || timeout.compareTo(verdict) > 0);
+        this.waiting = new StackDeployer.Waiting(
+                start != null, false, given ? Objects.requireNonNull(timeout) : verdict, clock, this::status);
+    }
+
+    public void hideDownloads() {
+        hidesDownloads = true;
+    }
+
+    /** The lines about the whole stack are those before its services change. */
+    private void status(String line) {
+        if (!hidesDownloads || !line.startsWith(plan.name() + ": ")) {
+            progress.accept(line);
+        }
+    }
+
+    /** Returns a time before the first change, if called before {@link #submit}. */
+    public Instant since() {
+        return start == null ? waiting.clock().instant() : start.since();
+    }
+
+    /** Sets the time that the containers which the plan replaces get to stop. */
+    public void setStopTimeout(int seconds) throws IOException {
+        for (ServiceStep step : plan.services()) {
+            if (step.currentState() == RunState.RUNNING
+                    && !step.change().restartedTasks().isEmpty()) {
+                if (start == null) {
+                    throw new IOException(
+                            "--timeout needs feature level 7 on all managers; upgrade Skep on them, or omit it");
+                }
+                api.call(ServiceRoutes.START.at(step.id()).withQuery(new StateQuery(String.valueOf(seconds))));
+            }
+        }
+    }
+
+    /**
+     * Returns once all services have their new specs and states.
+     *
+     * @param rerun the services to run again, if the plan changes no spec and therefore needs no deployment
+     */
+    public void submit(Collection<String> rerun) throws IOException, InterruptedException {
+        PlannedStates.requireSupported(plan, features);
+        StackPlan left = plan;
+        if (!plan.changesServices()) {
+            for (ServiceStep step : plan.services()) {
+                PlannedStates.apply(api, plan.withServices(List.of(step)), progress);
+                if (rerun.contains(step.name())) {
+                    progress.accept("Running service " + step.name() + " again");
+                    api.call(ServiceRoutes.RESTART.at(step.id()));
+                }
+            }
+            left = plan.keepingStates();
+        } else if (start == null) {
+            progress.accept("WARNING: until all managers support feature level 7, no data is copied before an update,"
+                    + " and the command waits until the services are healthy");
+        }
+        submitting = plan.changesServices();
+        StartWatch limits = start;
+        if (limits == null) {
+            deployer.deploy(left, new StackDeployer.Submission(false, "", ""), waiting);
+        } else {
+            deployer.deploy(
+                    left,
+                    StackDeployer.Submission.forCompose(),
+                    waiting,
+                    features,
+                    watch -> awaitApplied(watch, limits));
+        }
+        submitting = false;
+    }
+
+    /** Carries out the plan as a safe update instead, and waits for its verdict. */
+    public void deploySafely() throws IOException, InterruptedException {
+        Duration limit = Objects.requireNonNullElse(timeout, StackDeployer.TIMEOUT_DEFAULT);
+        deployer.deploy(
+                plan,
+                new StackDeployer.Submission(true, "", ""),
+                new StackDeployer.Waiting(false, true, limit, waiting.clock(), this::status));
+    }
+
+    private void awaitApplied(DeploymentWatch watch, StartWatch limits) throws IOException, InterruptedException {
+        PollLoop.OutageLimit outage = limits.outageLimit();
+        StackDeployment last = StartWatch.POLL.until(_ -> {
+            StackDeployment update = outage.attempt(watch::poll).orElse(null);
+            if (update == null) {
+                return Optional.empty();
+            }
+            update.notes().stream().filter(notes::add).forEach(progress);
+            if (update.finished() || isApplied(update)) {
+                return Optional.of(update);
+            }
+            if (update.isIn(Phase.STARTING)) {
+                limits.checkLimits(
+                        running().stream()
+                                .filter(name -> !update.pending().contains(name))
+                                .toList(),
+                        required(),
+                        outage);
+            }
+            return Optional.empty();
+        });
+        if (!isApplied(last)) {
+            watch.awaitSuccess();
+        }
+    }
+
+    /** A container that has already failed has started all the same. */
+    private static boolean isApplied(StackDeployment update) {
+        return update.isIn(Phase.STARTING, Phase.SUCCEEDED, Phase.FAILED)
+                && update.applied().containsAll(update.services());
+    }
+
+    /** Waits until the containers have started and their dependencies are met, or until all are healthy. */
+    public void await(boolean untilHealthy) throws IOException, InterruptedException {
+        if (start != null) {
+            start.await(running(), untilHealthy ? Set.copyOf(running()) : required());
+        }
+    }
+
+    /** Ends the deployment of an interrupted {@link #submit}, so that it starts nothing later. */
+    public void cancel() throws IOException {
+        for (StackDeployment update : submitting ? api.deployments(plan.name()) : List.<StackDeployment>of()) {
+            if (!update.finished() && update.plain() && !isApplied(update)) {
+                api.cancel(plan.name(), update.isIn(Phase.STARTING));
+            }
+        }
+    }
+
+    private List<String> running() {
+        return plan.services().stream()
+                .filter(step -> step.state() == RunState.RUNNING)
+                .map(ServiceStep::name)
+                .toList();
+    }
+
+    private Set<String> required() {
+        return dependencies(plan)
+                .filter(DependencyEntry::requiresReadiness)
+                .map(DependencyEntry::service)
+                .collect(Collectors.toSet());
+    }
+
+    private static Stream<DependencyEntry> dependencies(StackPlan plan) {
+        return plan.services().stream().flatMap(step -> DependencyEntry.of(step.spec()).stream());
+    }
+}

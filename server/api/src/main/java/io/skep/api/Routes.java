@@ -277,7 +277,7 @@ public final class Routes {
         new StackCheckEndpoints(clusterProvider, surveyor.dataChanges()).addTo(router);
         new StackUpdateEndpoints(clusterProvider, surveyor).addTo(router);
         new StackProgressEndpoints(clusterProvider, surveyor.dataChanges()::state).addTo(router);
-        new OneOffEndpoint(clusterProvider).addTo(router);
+        new OneOffEndpoint(clusterProvider, surveyor).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);
         new ServiceLogEndpoints(clusterProvider).addTo(router);
         new AccessEndpoints(clusterProvider, new AuditLog(engine.auditFile())).addTo(router);

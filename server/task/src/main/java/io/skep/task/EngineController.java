@@ -324,8 +324,12 @@ final class EngineController implements TaskController {
                             .putAllServiceLabels(task.getServiceAnnotations().getLabelsMap())
                             .setSpecVersion(task.getSpecVersion().getIndex()))
                     .build();
-            container =
-                    executor.networks().create(task, () -> executor.containers().create(wanted.name(), complete, ""));
+            container = executor.volumes()
+                    .createContainer(
+                            task,
+                            complete,
+                            request -> executor.networks()
+                                    .create(task, () -> executor.containers().create(wanted.name(), request, "")));
         } catch (EngineException e) {
             if (e.kind() == EngineException.Kind.NOT_FOUND && !failure.isEmpty()) {
                 throw TaskFailure.fatal(e.text() + " (" + failure + ")");

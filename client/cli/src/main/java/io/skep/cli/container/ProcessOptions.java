@@ -44,6 +44,11 @@ final class ProcessOptions {
             description = "Pass standard input on (default); --interactive=false does not")
     private @Nullable Boolean interactive;
 
+    /** Adds variables that those of the options override. */
+    void addDefaults(Map<String, String> defaults) {
+        defaults.forEach((name, value) -> variables.addFirst(name + "=" + value));
+    }
+
     boolean passesInput() {
         return !Boolean.FALSE.equals(interactive);
     }
@@ -76,6 +81,7 @@ final class ProcessOptions {
             List<String> entrypoint,
             List<String> command,
             String taskId,
+            OneOffRequest.@Nullable Variant variant,
             boolean withTerminal,
             Map<String, String> environment) {
         return new OneOffRequest(
@@ -84,12 +90,12 @@ final class ProcessOptions {
                 user,
                 directory,
                 withTerminal,
-                passesInput(),
+                passesInput() && !(variant != null && variant.detach()),
                 consoleSize(withTerminal),
                 false,
                 entrypoint,
                 taskId,
-                null);
+                variant);
     }
 
     private static List<String> words(List<String> command) {

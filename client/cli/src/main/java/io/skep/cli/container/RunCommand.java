@@ -1,30 +1,22 @@
 package io.skep.cli.container;
 
-import io.skep.apitypes.service.OneOffReport;
 import io.skep.apitypes.service.OneOffRequest;
-import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.LocalTerminal;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.cli.engine.JsonFields;
 import io.skep.cli.service.ProjectOptions;
 import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.cli.service.StoppedDependencies;
 import io.skep.common.JsonView;
-import io.skep.compose.file.CommandWords;
-import io.skep.dashboard.UserErrorText;
-import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
+import io.skep.compose.deploy.DockerLogins;
+import io.skep.compose.deploy.RunSpec;
+import io.skep.compose.deploy.StackApi;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
-import java.util.OptionalInt;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,8 +37,6 @@ import picocli.CommandLine.Spec;
         footer = {"skep run --rm web ./manage.py migrate", "skep run --entrypoint sh db"},
         mixinStandardHelpOptions = true)
 public final class RunCommand implements Callable<Integer> {
-    private static final long LAST_OUTPUT_SECONDS = 1;
-
     private final CommandContext context;
 
     @Mixin
@@ -56,10 +46,7 @@ public final class RunCommand implements Callable<Integer> {
     private ProjectOptions project = new ProjectOptions();
 
     @Mixin
-    private ProcessOptions process = new ProcessOptions();
-
-    @Option(names = "--entrypoint", paramLabel = "COMMAND", description = "Entrypoint to use instead of the service's")
-    private @Nullable String entrypoint;
+    private RunOptions options = new RunOptions();
 
     @Option(names = "--no-deps", description = "Do not start the stopped services that it depends on")
     private boolean noDependencies;
@@ -68,11 +55,6 @@ public final class RunCommand implements Callable<Integer> {
             names = {"--rm", "--quiet-pull"},
             description = "Accepted as in Compose; both always apply")
     boolean[] implied = {};
-
-    @Option(
-            names = {"-v", "--volume"},
-            hidden = true)
-    private List<String> volumes = new ArrayList<>();
 
     @Option(names = "--publish", hidden = true)
     private List<String> ports = new ArrayList<>();
@@ -87,7 +69,10 @@ public final class RunCommand implements Callable<Integer> {
             hidden = true)
     private boolean detach;
 
-    @Parameters(index = "0", paramLabel = "SERVICE", description = "Service, or the task whose volumes to use")
+    @Parameters(
+            index = "0",
+            paramLabel = "SERVICE",
+            description = "Service, or the task whose volumes to use; with --volume, also an image")
     private String name = "";
 
     @Parameters(index = "1..*", paramLabel = "COMMAND", description = "Command and arguments (default: the service's)")
@@ -107,86 +92,64 @@ public final class RunCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         rejectUnsupported();
-        LocalTerminal terminal = process.terminal();
-        List<String> entrypointWords = entrypointWords();
         daemon.surviveInterrupts();
-        try (ApiClient api = daemon.reusingApi()) {
+        try (StackApi api = new StackApi(daemon::connect)) {
+            RunMounts mounts = options.prepare(context, api);
             ServiceResolver resolver = project.resolver(context, api);
+            if (options.hasMounts() && resolver.find(name) == null) {
+                return runImage(api, resolver, mounts);
+            }
             ServiceTarget target = resolver.resolve(name);
-            OneOffRequest request = process.oneOffRequest(
-                    entrypointWords,
-                    command,
-                    Objects.requireNonNullElse(target.task(), JsonView.EMPTY).text("ID"),
-                    terminal != null,
-                    context.environment());
+            project.noteDifferences(context, api, List.of(target), "skep compose run uses the files");
             if (!noDependencies) {
                 StoppedDependencies.start(context.withOutputOnError(), api, resolver, target);
             }
-            try (OneOffConnection task = new OneOffConnection(
-                    UpgradedConnection.open(
-                            api,
-                            ApiRequest.of(ServiceRoutes.RUN.at(target.name()).withBody(request))),
-                    this::print)) {
-                ProcessSession.await(CompletableFuture.anyOf(task.prepared, task.ended));
-                OptionalInt abandoned = task.ended.isDone() ? OptionalInt.empty() : attach(api, task, terminal);
-                return abandoned.isPresent() ? abandoned.getAsInt() : exitCode(ProcessSession.await(task.ended));
-            }
+            return options.run(
+                    context,
+                    api,
+                    target,
+                    options.hasMounts() ? variant(resolver, spec(target), mounts, "") : null,
+                    command);
         }
     }
 
-    private OptionalInt attach(ApiClient api, OneOffConnection task, @Nullable LocalTerminal terminal)
+    /** Runs an image on a service's volumes, as backup instructions do with the docker CLI. */
+    private int runImage(StackApi api, ServiceResolver resolver, RunMounts mounts)
             throws IOException, InterruptedException {
-        String path = "/containers/" + task.prepared.join();
-        ApiRequest attach = ApiRequest.of("POST", path + "/attach?stream=1&stdin=1&stdout=1&stderr=1&detachKeys=none");
-        try (ProcessSession session = new ProcessSession(api, path, UpgradedConnection.open(api, attach), terminal)) {
-            CompletableFuture<OptionalInt> output = session.start(process.passesInput());
-            var _ = task.running.thenRun(session::resize);
-            task.start();
-            ProcessSession.await(CompletableFuture.anyOf(output, task.ended));
-            if (task.ended.isDone() && !ProcessSession.await(task.ended).error().isEmpty()) {
-                // The output of a container that has not started, or whose node is lost, has no end.
-                output = output.completeOnTimeout(OptionalInt.empty(), LAST_OUTPUT_SECONDS, TimeUnit.SECONDS);
-            }
-            return ProcessSession.await(output);
-        }
+        ServiceTarget owner = resolver.services().stream()
+                .filter(each -> !Collections.disjoint(spec(each).sources("volume"), mounts.volumes()))
+                .findFirst()
+                .orElseThrow(() -> new IOException("no such service: " + name
+                        + ". To run an image, --volume must name a volume of a service, as skep volume ls shows it;"
+                        + " for other volumes, use skep volume export or skep volume import"));
+        String login = new DockerLogins(context.environment()).headerFor(name);
+        return options.run(
+                context, api, owner, variant(resolver, spec(owner).withOnlyImage(name), mounts, login), command);
     }
 
-    private int exitCode(OneOffReport report) {
-        int code = Objects.requireNonNullElse(report.exitCode(), 0);
-        if (report.error().isEmpty()) {
-            return code;
-        }
-        print(JsonFields.printable(UserErrorText.clean(report.error())));
-        return Math.max(code, 1);
+    private static OneOffRequest.Variant variant(
+            ServiceResolver resolver, RunSpec base, RunMounts mounts, String login) {
+        RunSpec mounted = mounts.addTo(
+                base.withPortsOf(new RunSpec(JsonView.EMPTY)),
+                UnaryOperator.identity(),
+                resolver.services().stream().map(RunCommand::spec).toList());
+        return new OneOffRequest.Variant(mounted.json(), login, "", false, false, false, List.of());
     }
 
-    private void print(String message) {
-        context.err().println("skep: " + message);
-    }
-
-    private List<String> entrypointWords() {
-        try {
-            // One empty word removes the image's entrypoint.
-            return entrypoint == null ? List.of() : entrypoint.isBlank() ? List.of("") : CommandWords.split(entrypoint);
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), "invalid --entrypoint: " + e.getMessage(), e);
-        }
+    private static RunSpec spec(ServiceTarget target) {
+        return new RunSpec(target.service().at("Spec"));
     }
 
     private void rejectUnsupported() throws IOException {
-        reject(
-                !volumes.isEmpty(),
-                "--volume is not supported, because the container may run on another computer;"
-                        + " pass the data through standard input or output, or add the mount to the service");
         // In Compose's run, -p publishes a port.
         reject(
                 serves
                         || !ports.isEmpty()
                         || String.valueOf(project.stack(context)).contains(":"),
-                "a temporary container gets no ports or names; to reach a port of the service, use skep forward");
+                "a temporary container gets no ports or names; use skep compose run, or reach a port of the service with skep forward");
         reject(
                 detach,
-                "--detach is not supported, because the container ends with its client; use skep exec -d, or a job");
+                "--detach is not supported, because the container ends with its client; use skep compose run -d");
     }
 
     private void reject(boolean given, String message) {

@@ -52,8 +52,8 @@ public final class OneOffEndpoint {
     private final ClusterProvider clusterProvider;
     private final VolumeSurveyor surveyor;
 
-    public OneOffEndpoint(ClusterProvider clusterProvider) {
-        this.surveyor = new VolumeSurveyor(clusterProvider);
+    public OneOffEndpoint(ClusterProvider clusterProvider, VolumeSurveyor surveyor) {
+        this.surveyor = surveyor;
         this.clusterProvider = clusterProvider;
     }
 
@@ -73,6 +73,9 @@ public final class OneOffEndpoint {
             followCopies(spec, volumes.survey());
             command = volumes.addTo(command);
             service = service.toBuilder().setSpec(spec).build();
+        } else if (service.getDown()) {
+            // Its volumes may have lost their records.
+            command = surveyor.forService(serviceId, service.getSpec()).addTo(command);
         }
         String taskId = ActivityTurns.execute(
                         clusterProvider.cluster(),

@@ -237,7 +237,7 @@ class ComposeDeployTest {
             assertThat(specs(services))
                     .isEqualTo(specs.replace(
                             "\"io.skep.aliases\":\"unused,box\",\"io.skep.binds\":\"locate\","
-                                    + "\"io.skep.binds.create\":\"/mnt\",\"io.skep.volumes\":\"keep\",",
+                                    + "\"io.skep.binds.create\":\"/mnt\",\"io.skep.container-name\":\"unused\",\"io.skep.volumes\":\"keep\",",
                             ""));
             assertThat(stack("diff", file, "--with-registry-auth").expect().lines())
                     .containsExactly(
@@ -245,6 +245,7 @@ class ComposeDeployTest {
                             "  + Labels.io.skep.aliases: unused,box",
                             "  + Labels.io.skep.binds: locate",
                             "  + Labels.io.skep.binds.create: /mnt",
+                            "  + Labels.io.skep.container-name: unused",
                             "  + Labels.io.skep.volumes: keep",
                             "  + Labels.io.skep.compose: true",
                             "  restarts no running task");

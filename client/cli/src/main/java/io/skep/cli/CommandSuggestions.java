@@ -35,7 +35,6 @@ final class CommandSuggestions {
             Map.entry("shell", "exec"),
             Map.entry("version", "--version"),
             Map.entry("help", "--help"),
-            Map.entry("network", "net"),
             Map.entry("compose attach", "compose logs -f"),
             Map.entry("compose pause", "compose stop"),
             Map.entry("compose unpause", "compose start"),

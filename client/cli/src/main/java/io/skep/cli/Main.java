@@ -153,6 +153,7 @@ public final class Main implements Runnable {
         all.put("job", () -> JobCommand.commandLine(terminal));
         all.put("logs", () -> new CommandLine(new LogsCommand(raw)));
         all.put("net", () -> NetCommand.commandLine(terminal));
+        all.put("network", () -> NetCommand.asNetwork(terminal));
         all.put("node", () -> NodeCommand.commandLine(terminal));
         all.put("rebalance", () -> FormerSpelling.of("rebalance", new RebalanceCommand(terminal)));
         all.put("notify", () -> NotifyCommand.commandLine(terminal));

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.List;
@@ -18,9 +19,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The copies of host paths from before a safe update. Each lies beside its path, in {@code .skep-copies-HASH/ID}, so a
- * restore is a rename. Inside a mount point the new version could change the copy, so that one is in the daemon's data,
- * and is copied back.
+ * The copies of host paths from before a safe update. Each lies in {@code .skep-copies-HASH/ID} on its path's file
+ * system, so a restore is a rename: in the daemon's data if possible, because builds, git and archives would find it in
+ * a project, and otherwise beside the path. Inside a mount point the new version could change the copy, so that one is
+ * in the daemon's data, and is copied back.
  *
  * <p>A checkpoint appears only when it is complete. A restore first renames its marker file and at last takes its data,
  * so it continues after a crash and cannot happen twice.
@@ -29,19 +31,36 @@ final class HostPathCheckpoints {
     private static final String UNUSED = "unused";
     private static final String USED = "used";
     private static final String DELETED = ".deleted";
+    private static final String PROBE = ".skep-probe";
 
     /** The size of the marker, which a restore truncates to make space on a full disk. */
     private static final int RESERVE_BYTES = 256 << 10;
 
     private final Path ofMountPoints;
+    private final Path ofSameFileSystem;
 
     HostPathCheckpoints(Path ofMountPoints) {
         this.ofMountPoints = ofMountPoints;
+        this.ofSameFileSystem = ofMountPoints.resolveSibling("local-checkpoints");
     }
 
     /** Returns the directory in which to stage a checkpoint. */
     Path location(BoundPath path) throws IOException {
-        return path.isMountPoint() ? ofMountPoints : path.workDirectory();
+        if (path.isMountPoint()) {
+            return ofMountPoints;
+        }
+        return canRenameInto(path.workDirectory()) ? ofSameFileSystem : path.workDirectory();
+    }
+
+    /** It tries, because bind mounts, quotas and encryption also prevent a rename within one file system. */
+    private synchronized boolean canRenameInto(Path directory) {
+        try {
+            Path probe = Files.createDirectories(ofSameFileSystem.resolve(PROBE));
+            Files.delete(Files.move(probe, directory.resolve(PROBE), StandardCopyOption.ATOMIC_MOVE));
+            return true;
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     private static Path directory(Path location, VolumeClaim claim) throws IOException {
@@ -51,8 +70,19 @@ final class HostPathCheckpoints {
     }
 
     private Path directory(VolumeClaim claim, String id) throws IOException {
-        return directory(location(BoundPath.ofMissing(claim.getHostPath())), claim)
-                .resolve(HostPathStaging.fileName(id));
+        BoundPath path = BoundPath.ofMissing(claim.getHostPath());
+        String name = HostPathStaging.fileName(id);
+        if (path.isMountPoint()) {
+            return directory(ofMountPoints, claim).resolve(name);
+        }
+        Path parent = path.workDirectory();
+        Path local = directory(ofSameFileSystem, claim).resolve(name);
+        // The path may have gone to another disk since.
+        return Files.exists(local)
+                        && Files.exists(parent)
+                        && Files.getAttribute(local, "unix:dev").equals(Files.getAttribute(parent, "unix:dev"))
+                ? local
+                : directory(parent, claim).resolve(name);
     }
 
     /** Returns whether a path has a checkpoint, restored or not. It has none while its disk is missing. */
@@ -66,7 +96,8 @@ final class HostPathCheckpoints {
 
     /** Makes a checkpoint of a staging directory, whose content is on disk. */
     void add(VolumeClaim claim, String id, Path staging) throws IOException {
-        Path checkpoint = directory(claim, id);
+        Path checkpoint =
+                directory(Objects.requireNonNull(staging.getParent()), claim).resolve(HostPathStaging.fileName(id));
         Files.write(staging.resolve(UNUSED), new byte[RESERVE_BYTES]);
         DiskSync.directory(staging);
         HostPathStaging.createPrivate(Objects.requireNonNull(checkpoint.getParent()));
@@ -141,7 +172,7 @@ final class HostPathCheckpoints {
     private synchronized void discardMatching(VolumeClaim claim, Predicate<String> names) throws IOException {
         Path beside = Objects.requireNonNull(
                 BoundPath.ofMissing(claim.getHostPath()).real().getParent());
-        for (Path location : List.of(ofMountPoints, beside)) {
+        for (Path location : List.of(ofMountPoints, ofSameFileSystem, beside)) {
             Path directory = directory(location, claim);
             AtomicFiles.deleteTree(directory.resolve(DELETED));
             for (Path checkpoint : PathSwap.entries(directory, names)) {

@@ -53,13 +53,14 @@ final class HostPathCheckpointsTest {
     void aRestoreThroughALinkContinuesBetweenItsRenamesAndHappensOnce() throws Exception {
         shell("mkdir real; ln -s real link; echo old >real/note");
         VolumeClaim claim = take(root.resolve("link"));
+        assertThat(root).isDirectoryNotContaining("glob:**/.skep-*");
         HostPathCheckpoints checkpoints = paths().checkpoints();
-        shell("echo new >real/note; chattr +i .skep-copies-*/*/data");
+        shell("echo new >real/note; chattr +i engine/host-paths/*/.skep-copies-*/*/data");
         try {
             assertThatThrownBy(() -> checkpoints.restore(claim, "update", FAILED))
                     .isInstanceOf(IOException.class);
         } finally {
-            shell("chattr -i .skep-copies-*/*/data");
+            shell("chattr -i engine/host-paths/*/.skep-copies-*/*/data");
         }
         assertThat(root.resolve("real")).doesNotExist();
         checkpoints.discard(claim, "update");
@@ -72,7 +73,20 @@ final class HostPathCheckpointsTest {
         checkpoints.discard(claim, "update");
         assertThat(root.resolve("link/note")).hasContent("later");
         assertThat(root.resolve("real" + FAILED + "/note")).hasContent("new");
-        assertThat(root).isDirectoryNotContaining("glob:**/.skep-*");
+        assertThat(shell("find . -name '.skep-*'")).isEmpty();
+    }
+
+    @Test
+    void aCopyLiesBesideAPathOnAnotherMount() throws Exception {
+        shell("mkdir -p disk/app usb; echo old >disk/app/note; mount --bind disk usb");
+        try {
+            VolumeClaim claim = take(root.resolve("usb/app"));
+            shell("echo new >usb/app/note; test -e usb/.skep-copies-*/*/data/note");
+            assertThat(paths().checkpoints().restore(claim, "update", FAILED)).isTrue();
+        } finally {
+            shell("umount usb");
+        }
+        assertThat(root.resolve("disk/app/note")).hasContent("old");
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.skep.compose.file.ProjectPaths;
 import io.skep.compose.spec.CommandSite;
 import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.ProjectHome;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -42,9 +43,18 @@ public final class CommandSites {
         }
         Map<String, String> names = new HashMap<>();
         api.list("/nodes").forEach(node -> names.put(node.text("ID"), node.text("Description", "Hostname")));
-        ProjectNode found = api.features().level() >= SkepLabel.PROJECT_DIRECTORY.level()
-                ? api.call(StackDataRoutes.PROJECT_NODE.at().withQuery(query))
-                : new ProjectNode("", "", List.of(), names.containsValue(query.hostname()));
+        ProjectNode found;
+        try {
+            found = api.features().level() >= SkepLabel.PROJECT_DIRECTORY.level()
+                    ? api.call(StackDataRoutes.PROJECT_NODE.at().withQuery(query))
+                    : new ProjectNode("", "", List.of(), names.containsValue(query.hostname()));
+        } catch (ApiStatusException e) {
+            // Only a new stack has to wait for a node that does not respond.
+            if (e.status() != 503 || (home == null && deployed.specs().isEmpty())) {
+                throw e;
+            }
+            return elsewhere;
+        }
         if (found.olderNode() && home == null && deployed.specs().isEmpty()) {
             paths.stream()
                     .filter(mount -> !mount.get("read_only").flag())

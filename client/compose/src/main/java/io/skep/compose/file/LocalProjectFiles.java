@@ -139,6 +139,21 @@ public final class LocalProjectFiles implements ProjectFiles {
     }
 
     @Override
+    public boolean hasNamesOf(String path, String original) {
+        if (!hasLocalFiles(original)) {
+            return true;
+        }
+        Path copy = directory.resolve(path);
+        try (Stream<Path> entries = Files.list(directory.resolve(original))) {
+            return entries.allMatch(
+                    entry -> Files.exists(copy.resolve(entry.getFileName()), LinkOption.NOFOLLOW_LINKS));
+        } catch (IOException | UncheckedIOException e) {
+            // It is a file, or a directory that is closed to this user, as a database's is.
+            return Files.isRegularFile(copy) || (Files.isDirectory(copy) && !Files.isReadable(copy));
+        }
+    }
+
+    @Override
     public String describe(String path) {
         try {
             return directory.resolve(path).normalize().toString();

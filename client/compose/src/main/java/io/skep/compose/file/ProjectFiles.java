@@ -54,6 +54,11 @@ public interface ProjectFiles {
         return true;
     }
 
+    /** Returns whether a path has all the names that another one has at its top level, as a copy of it does. */
+    default boolean hasNamesOf(String path, String original) {
+        return false;
+    }
+
     /** Returns the name of a file in messages. */
     String describe(String path);
 

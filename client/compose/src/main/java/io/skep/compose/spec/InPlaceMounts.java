@@ -93,11 +93,13 @@ final class InPlaceMounts {
     /** A second checkout lacks files that the first one has. A project that was moved or copied does not. */
     private boolean hasMoved(ProjectHome from) {
         return files.kind(from.directory()) == ProjectFiles.Kind.MISSING
-                || scope.deployed()
-                        .hostPaths()
-                        .filter(path -> MountLabels.isWithin(path, from.directory()))
-                        .allMatch(path -> !files.hasLocalFiles(path)
-                                || files.hasLocalFiles(MountLabels.relative(from.directory(), path)));
+                || scope.deployed().specs().entrySet().stream()
+                        .flatMap(service -> scope.deployed().mounts(service.getKey()).stream()
+                                .filter(mount -> MountLabels.projectDirectory(
+                                                service.getValue().texts("Labels"), mount.text("Target"))
+                                        .equals(from.directory())))
+                        .map(mount -> mount.text("Source"))
+                        .allMatch(path -> files.hasNamesOf(MountLabels.relative(from.directory(), path), path));
     }
 
     private boolean isHere(ProjectHome other) {

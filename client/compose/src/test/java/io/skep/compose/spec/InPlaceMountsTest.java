@@ -79,8 +79,11 @@ class InPlaceMountsTest {
     void followsAMovedProjectButNoSecondCheckout() throws IOException {
         DeployedStack deployed = deployed(convert("app", DATA, on("oak"), DeployedStack.NONE));
 
+        Files.createFile(Files.createDirectory(root.resolve("clone/data")).resolve(".gitkeep"));
         assertThat(sources(convert("clone", DATA, on("oak"), deployed))).isEqualTo("/app/data");
         assertThat(diagnostics.all().getLast().message()).contains("this directory lacks it");
+        Files.copy(root.resolve("app/data/file"), root.resolve("clone/data/file"));
+        assertThat(sources(convert("clone", DATA, on("oak"), deployed))).isEqualTo("/clone/data");
         Files.move(root.resolve("app"), root.resolve("moved"));
         assertThat(sources(convert("moved", DATA, on("oak"), deployed))).isEqualTo("/moved/data");
     }

@@ -9,6 +9,7 @@ import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateServiceRequest;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,9 +47,12 @@ final class ProjectPathsTest {
         stack.deploy(inPlace(spec(DB, 1, PATH)));
         ServiceSpec before = stack.service(DB).getSpec();
 
-        stack.cluster.update(
-                stack.service(DB).getId(),
-                spec -> spec.clear().mergeFrom(spec(DB, 1, PATH).build()));
+        assertThat(stack.cluster.rejection(Command.newBuilder()
+                        .setUpdateService(UpdateServiceRequest.newBuilder()
+                                .setServiceId(stack.service(DB).getId())
+                                .setServiceVersion(stack.service(DB).getMeta().getVersion())
+                                .setSpec(spec(DB, 1, PATH)))))
+                .isNull();
         assertThat(stack.service(DB).getSpec()).isEqualTo(before);
 
         stack.remove(DB);

@@ -63,6 +63,9 @@ public final class ComposeCommand implements Runnable {
         verbs.put("images", ComposeImagesCommand::new);
         verbs.put("pull", ComposePullCommand::new);
         verbs.put("push", ComposePushCommand::new);
+        verbs.put("exec", ComposeExecCommand::new);
+        verbs.put("logs", ComposeLogsCommand::new);
+        verbs.put("run", ComposeRunCommand::new);
         verbs.put("up", ComposeUpCommand::new);
         verbs.put("version", () -> new ComposeVersionCommand(version.get()));
         return verbs;

@@ -6,10 +6,15 @@ import io.skep.apitypes.service.ServiceRoutes.StateQuery;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -20,6 +25,8 @@ import picocli.CommandLine.Parameters;
 
 /** {@code skep start}, {@code stop} and {@code restart}. */
 public abstract class LifecycleCommand extends ApiCommand {
+    private static final Duration ONE_OFF_STOP_MAX = Duration.ofMinutes(10);
+
     @Mixin
     private ProjectOptions project = new ProjectOptions();
 
@@ -54,12 +61,26 @@ public abstract class LifecycleCommand extends ApiCommand {
     @Override
     protected final void run(ApiClient api) throws IOException, InterruptedException {
         ServiceResolver resolver = project.resolver(terminal, api);
-        List<ServiceTarget> selected = resolver.resolveAll(names);
+        List<String> services = new ArrayList<>();
+        Map<String, String> oneOffs = new LinkedHashMap<>();
+        for (String name : names) {
+            String container = resolver.oneOffContainer(name);
+            if (container == null) {
+                services.add(name);
+            } else {
+                oneOffs.put(name, container + oneOffAction(name));
+            }
+        }
+        List<ServiceTarget> selected =
+                services.isEmpty() && !oneOffs.isEmpty() ? List.of() : resolver.resolveAll(services);
         for (ServiceTarget target : selected) {
             if (target.task() != null && target.service().number("Spec", "Mode", "Replicated", "Replicas") != 1) {
                 throw new IOException("this command changes all tasks of a service, not one of them; name the service "
                         + target.name());
             }
+        }
+        for (Map.Entry<String, String> oneOff : oneOffs.entrySet()) {
+            stopOneOff(api, oneOff.getKey(), oneOff.getValue());
         }
         change(
                 api,
@@ -68,6 +89,26 @@ public abstract class LifecycleCommand extends ApiCommand {
                         .distinct()
                         .toList(),
                 resolver.services());
+    }
+
+    /** Returns the end of the request's path for a container of {@code skep compose run}. */
+    String oneOffAction(String name) throws IOException {
+        throw new IOException("container " + name + " runs a command only once; start another with skep compose run");
+    }
+
+    private void stopOneOff(ApiClient api, String name, String path) throws IOException {
+        if (dryRun) {
+            print("Would stop " + name);
+            return;
+        }
+        try {
+            var _ = api.download(ApiRequest.of("POST", path).withTimeout(ONE_OFF_STOP_MAX));
+        } catch (ApiStatusException e) {
+            if (e.status() != 304) {
+                throw e;
+            }
+        }
+        print(name + ": stopped");
     }
 
     final void noteDifferences(ApiClient api, List<ServiceTarget> services) {
@@ -159,6 +200,11 @@ public abstract class LifecycleCommand extends ApiCommand {
 
         Stop(CommandContext terminal) {
             super(terminal);
+        }
+
+        @Override
+        String oneOffAction(String name) {
+            return timeout == null ? "/stop" : "/stop?t=" + timeout;
         }
 
         @Override

@@ -105,7 +105,8 @@ public final class ServiceResolver {
         List<String> ids = api.list("/tasks" + ApiRequest.filters(Map.of("runtime", List.of("one-off")))).stream()
                 .filter(task -> !task.text("DesiredState").equals("remove"))
                 .filter(task -> name.equals(task.text("Labels", SkepLabel.CONTAINER_NAME.key()))
-                        || isId(name, containerId(task)))
+                        || isId(name, containerId(task))
+                        || isId(name.replaceFirst(".*-run-", ""), task.text("ID")))
                 .map(ServiceResolver::containerId)
                 .filter(id -> !id.isEmpty())
                 .toList();

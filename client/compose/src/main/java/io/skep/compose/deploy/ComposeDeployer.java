@@ -15,6 +15,7 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -176,6 +177,17 @@ public final class ComposeDeployer {
     public void await(boolean untilHealthy) throws IOException, InterruptedException {
         if (start != null) {
             start.await(running(), untilHealthy ? Set.copyOf(running()) : required());
+        }
+    }
+
+    /** Waits until the containers have started, and meet the conditions of a service that is not in the plan. */
+    public void awaitDependenciesOf(Map<String, Object> spec) throws IOException, InterruptedException {
+        Set<String> ready = new HashSet<>(required());
+        DependencyEntry.of(spec).stream()
+                .filter(DependencyEntry::requiresReadiness)
+                .forEach(entry -> ready.add(entry.service()));
+        if (start != null) {
+            start.await(running(), ready);
         }
     }
 

@@ -15,7 +15,7 @@ final class HelpLayout {
             new Section(
                     "Monitor and troubleshoot",
                     List.of("status", "why", "logs", "notify", "top", "dashboard", "net", "doctor")),
-            new Section("Control services", List.of("service", "restart", "stop", "start")),
+            new Section("Control services", List.of("ps", "service", "restart", "stop", "start")),
             new Section("Work in containers", List.of("exec", "run", "cp", "forward")),
             new Section("Manage data", List.of("volume", "backup")),
             new Section(

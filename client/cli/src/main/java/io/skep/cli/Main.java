@@ -27,6 +27,7 @@ import io.skep.cli.node.RebalanceCommand;
 import io.skep.cli.node.SwarmCommand;
 import io.skep.cli.notify.NotifyCommand;
 import io.skep.cli.proxy.ProxyCommand;
+import io.skep.cli.ps.PsCommand;
 import io.skep.cli.registry.RegistryCommand;
 import io.skep.cli.secret.SecretCommand;
 import io.skep.cli.service.LifecycleCommand;
@@ -159,6 +160,7 @@ public final class Main implements Runnable {
         all.put("notify", () -> NotifyCommand.commandLine(terminal));
         all.put("proxy", () -> ProxyCommand.commandLine(terminal));
         all.put("image", () -> ImageCommand.commandLine(terminal));
+        all.put("ps", () -> new CommandLine(new PsCommand(terminal)));
         all.put("registry", () -> RegistryCommand.commandLine(terminal));
         all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));
         all.put("secret", () -> SecretCommand.commandLine(terminal));
@@ -186,7 +188,7 @@ public final class Main implements Runnable {
     private static CommandLine ofScript(String description, String example) {
         Callable<Integer> unavailable = () -> {
             throw new IOException("the client archive cannot run a local cluster; install the Skep package on Linux."
-                    + " For a Compose project, use skep stack deploy or skep stack rm");
+                    + " For a Compose project, use skep compose up or skep compose down");
         };
         CommandSpec command = CommandSpec.wrapWithoutInspection(unavailable).mixinStandardHelpOptions(true);
         command.usageMessage().description(description).footer(example);

@@ -12,11 +12,11 @@ class CommandSuggestionsTest {
     Restart web      | did you mean "skep restart"?
     stack delpoy     | did you mean "skep stack deploy"?
     deploy           | did you mean "skep stack deploy"?
-    ps -a            | did you mean "skep stack ps"?
+    kill web         | did you mean "skep compose kill"?
     node list        | did you mean "skep node ls"?
     service stop web | did you mean "skep stop"?
-    up -d            | for a Compose project, use: skep stack deploy
-    down -v          | for a Compose project, use: skep stack rm
+    up -d            | for a Compose project, use: skep compose up
+    down -v          | for a Compose project, use: skep compose down
     stop --timout=3  | did you mean --timeout?
     xyzzy            | unknown command "xyzzy"; see: skep --help
     """)

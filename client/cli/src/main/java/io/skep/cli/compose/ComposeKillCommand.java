@@ -3,7 +3,6 @@ package io.skep.cli.compose;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.cli.ps.ListedContainer;
 import io.skep.cli.service.ServiceTarget;
-import io.skep.cli.service.TaskProgress;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
@@ -71,7 +70,7 @@ final class ComposeKillCommand extends ComposeVerb {
                 kill(session, container);
             }
         }
-        lifecycle.await(stopped, "stopping", 0, name -> TaskProgress.ofStop(session.api(), name));
+        lifecycle.awaitStopped(stopped);
         return 0;
     }
 

@@ -1,9 +1,6 @@
 package io.skep.cli.compose;
 
-import io.skep.cli.ps.ListedContainer;
 import io.skep.cli.service.ServiceOrder;
-import io.skep.cli.service.ServiceTarget;
-import io.skep.cli.service.TaskWaitOptions;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,8 +24,8 @@ final class ComposeStartCommand extends ComposeVerb {
     @Option(
             names = "--wait-timeout",
             paramLabel = "SECONDS",
-            description = "Maximum wait; 0 for no limit (default: 600)")
-    private int timeoutSeconds = TaskWaitOptions.TIMEOUT_DEFAULT_SECONDS;
+            description = "Maximum wait (default: until a health check has used up its retries)")
+    private int timeoutSeconds;
 
     @Override
     boolean supportsDryRun() {
@@ -47,20 +44,7 @@ final class ComposeStartCommand extends ComposeVerb {
                     + String.join(" ", names));
         }
         services = services.with(ServiceOrder.withDependencies(services.selected(), services.all()));
-        List<ListedContainer> containers = services.containers(session);
-        List<ListedContainer> earlier = new ArrayList<>();
-        ProjectLifecycle lifecycle = new ProjectLifecycle(session, null);
-        // The leader holds each task until its dependencies are up.
-        for (List<ServiceTarget> stage : ServiceOrder.stages(services.created())) {
-            for (ServiceTarget service : stage) {
-                if (service.service().flag("Stopped") || ProjectLifecycle.hasExited(service, containers)) {
-                    earlier.addAll(ProjectLifecycle.replicas(containers, service.name()));
-                    lifecycle.start(service, containers);
-                }
-            }
-        }
-        lifecycle.await(
-                services.created(), "starting", timeoutSeconds, new ContainerStartProbe(session, earlier, wait));
+        new ProjectStart(session, services, null, timeoutSeconds).start(wait);
         return 0;
     }
 }

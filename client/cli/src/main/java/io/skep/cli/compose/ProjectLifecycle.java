@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Changes the state of a project's services, and waits as long as Compose would. */
+/** Stops a project's services or takes them down, and sends the other changes of their state. */
 final class ProjectLifecycle {
     private final ComposeSession session;
     private final ServiceRoutes.StateQuery query;
@@ -44,7 +44,7 @@ final class ProjectLifecycle {
             for (ServiceTarget service : stage) {
                 send(route, action, service);
             }
-            await(stage, "stopping", 0, name -> TaskProgress.ofStop(session.api(), name));
+            awaitStopped(stage);
         }
     }
 
@@ -56,21 +56,6 @@ final class ProjectLifecycle {
         }
     }
 
-    /** Starts a service unless it runs, also one that has exited by itself. */
-    void start(ServiceTarget service, List<ListedContainer> containers) throws IOException {
-        List<ListedContainer> own = replicas(containers, service.name());
-        boolean stopped = service.service().flag("Stopped");
-        if (stopped) {
-            send(ServiceRoutes.START, "start", service);
-        }
-        boolean completedJob = service.service().has("JobStatus")
-                && own.stream()
-                        .allMatch(each -> DeployedService.state(each.task()).equals("complete"));
-        if (hasExited(service, containers) && (!stopped || completedJob)) {
-            send(ServiceRoutes.RESTART, "start", service);
-        }
-    }
-
     /** Returns whether all of a service's containers have ended, and nothing is going to start another. */
     static boolean hasExited(ServiceTarget service, List<ListedContainer> containers) {
         List<ListedContainer> own = replicas(containers, service.name());
@@ -79,7 +64,7 @@ final class ProjectLifecycle {
                 && own.stream().allMatch(each -> !each.replaced() && DeployedService.hasEnded(each.task()));
     }
 
-    static boolean isScheduled(ServiceTarget service) {
+    private static boolean isScheduled(ServiceTarget service) {
         return !service.service()
                 .text("Spec", "Labels", SkepLabel.SCHEDULE.key())
                 .isBlank();
@@ -91,17 +76,15 @@ final class ProjectLifecycle {
                 .toList();
     }
 
-    /** @param timeoutSeconds 0 for no limit */
-    void await(List<ServiceTarget> services, String activity, int timeoutSeconds, TaskWaitOptions.Probe probe)
-            throws IOException, InterruptedException {
+    void awaitStopped(List<ServiceTarget> services) throws IOException, InterruptedException {
         if (!session.dryRun()) {
-            new TaskWaitOptions(timeoutSeconds)
+            new TaskWaitOptions(0)
                     .await(
                             session.terminal(),
                             session::progress,
                             services.stream().map(ServiceTarget::name).toList(),
-                            activity,
-                            probe);
+                            "stopping",
+                            name -> TaskProgress.ofStop(session.api(), name));
         }
     }
 }

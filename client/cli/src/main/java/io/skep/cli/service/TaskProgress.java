@@ -63,7 +63,8 @@ public record TaskProgress(Outcome outcome, String text) {
      *
      * @param earlier the tasks from before the change, whose failures do not count
      */
-    static TaskProgress ofStart(ApiClient api, String name, Set<String> earlier, boolean rollback) throws IOException {
+    public static TaskProgress ofStart(ApiClient api, String name, Set<String> earlier, boolean rollback)
+            throws IOException {
         JsonView service = api.get(ApiObjects.path("service", name));
         String idle = idleState(service);
         if (!idle.isEmpty()) {

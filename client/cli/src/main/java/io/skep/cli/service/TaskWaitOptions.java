@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 
 /** The options of a command that waits for tasks, and that wait. */
 public final class TaskWaitOptions {
-    public static final int TIMEOUT_DEFAULT_SECONDS = 600;
+    private static final int TIMEOUT_DEFAULT_SECONDS = 600;
 
     private static final PollLoop POLL = PollLoop.backingOff(Duration.ofMillis(200), 5);
 

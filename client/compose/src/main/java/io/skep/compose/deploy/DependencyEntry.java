@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** An entry of the label {@link SkepLabel#DEPENDS_ON}, such as {@code shop_db:service_healthy}. */
-record DependencyEntry(String text) {
-    static List<DependencyEntry> of(Map<String, Object> spec) {
+public record DependencyEntry(String text) {
+    public static List<DependencyEntry> of(Map<String, ?> spec) {
         return Stream.of(new JsonView(spec)
                         .text("Labels", SkepLabel.DEPENDS_ON.key())
                         .split(",", -1))
@@ -17,12 +17,12 @@ record DependencyEntry(String text) {
                 .toList();
     }
 
-    String service() {
+    public String service() {
         return text.strip().split("[:?]", 2)[0];
     }
 
     /** Returns whether the service must be healthy or have completed, and is not optional. */
-    boolean requiresReadiness() {
+    public boolean requiresReadiness() {
         return text.strip().endsWith(":service_healthy") || requiresCompletion();
     }
 

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Plans a restart that brings the edits of mounted files, as one on a Compose host does. It starts from the deployed
@@ -47,11 +46,11 @@ public final class RestartPlanner {
     }
 
     /**
-     * Returns null if no file of these services was edited.
+     * Returns nothing if no file of these services was edited.
      *
      * @param services as the API returns them, dependencies first
      */
-    public static @Nullable StackPlan plan(
+    public static Optional<StackPlan> plan(
             StackApi api, StackModel stack, List<JsonView> services, ShippingOptions options, Diagnostics diagnostics)
             throws IOException {
         RestartPlanner planner = new RestartPlanner(stack, new DataPlanner(api, stack.name(), diagnostics));
@@ -77,15 +76,15 @@ public final class RestartPlanner {
         }
         diagnostics.requireNoErrors();
         return planner.edited
-                ? new StackPlan(
+                ? Optional.of(new StackPlan(
                         stack.name(),
                         List.of(),
                         List.of(),
                         List.copyOf(planner.data.values()),
                         steps,
                         files.uploads(),
-                        List.of())
-                : null;
+                        List.of()))
+                : Optional.empty();
     }
 
     /**
@@ -136,7 +135,8 @@ public final class RestartPlanner {
                 service.text("ID"),
                 SpecEdits.with(spec, deployed.number(TASK, "ForceUpdate") + 1, TASK, "ForceUpdate"),
                 "",
-                new StackChange("service", deployed.text("Name"), Action.UPDATE),
+                new StackChange(
+                        "service", deployed.text("Name"), Action.UPDATE, List.of(), List.of(deployed.text("Name"))),
                 RunState.of(service),
                 RunState.RUNNING);
     }

@@ -74,7 +74,7 @@ class ClientArchiveTest {
 
         assertThat(result.err())
                 .endsWith(
-                        "install the Skep package on Linux. For a Compose project, use skep stack deploy or skep stack rm\r\n");
+                        "install the Skep package on Linux. For a Compose project, use skep compose up or skep compose down\r\n");
     }
 
     @Test

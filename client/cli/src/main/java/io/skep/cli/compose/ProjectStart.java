@@ -1,0 +1,115 @@
+package io.skep.cli.compose;
+
+import io.skep.apitypes.service.ServiceRoutes;
+import io.skep.cli.ps.ListedContainer;
+import io.skep.cli.service.ServiceOrder;
+import io.skep.cli.service.ServiceTarget;
+import io.skep.cli.service.TaskProgress;
+import io.skep.cli.service.TaskWaitOptions;
+import io.skep.compose.deploy.DependencyEntry;
+import io.skep.compose.deploy.DeployedService;
+import io.skep.compose.deploy.StartWatch;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Starts or restarts deployed services, and waits as long as Compose would. */
+final class ProjectStart {
+    private final ComposeSession session;
+    private final ProjectLifecycle lifecycle;
+    private final SelectedServices services;
+    private final List<ListedContainer> before;
+    private final int timeoutSeconds;
+    private final Set<String> earlierTasks = new HashSet<>();
+
+    /** Null if the managers cannot tell when a container has started, so that its task is awaited instead. */
+    private final @Nullable StartWatch watch;
+
+    /** @param timeoutSeconds 0 for no limit */
+    ProjectStart(ComposeSession session, SelectedServices services, @Nullable Integer graceSeconds, int timeoutSeconds)
+            throws IOException {
+        this.session = session;
+        this.lifecycle = new ProjectLifecycle(session, graceSeconds);
+        this.services = services;
+        this.before = services.containers(session);
+        this.timeoutSeconds = timeoutSeconds;
+        if (session.api().features().allDeployments()) {
+            watch = new StartWatch(
+                    session.api(),
+                    session.name(),
+                    timeoutSeconds > 0 ? Duration.ofSeconds(timeoutSeconds) : null,
+                    session.terminal().clock(),
+                    session::progress);
+        } else {
+            watch = null;
+            session.api().list("tasks", session.name()).forEach(task -> earlierTasks.add(task.text("ID")));
+        }
+    }
+
+    /** Starts the services that do not run. The leader holds each task until its dependencies are up. */
+    void start(boolean untilHealthy) throws IOException, InterruptedException {
+        for (List<ServiceTarget> stage : ServiceOrder.stages(services.created())) {
+            for (ServiceTarget service : stage) {
+                change(service, ProjectLifecycle.hasExited(service, before));
+            }
+        }
+        await(services.created(), untilHealthy);
+    }
+
+    void restart() throws IOException, InterruptedException {
+        for (List<ServiceTarget> stage : ServiceOrder.stages(services.created())) {
+            for (ServiceTarget service : stage) {
+                change(service, true);
+            }
+            await(stage, false);
+        }
+    }
+
+    private void change(ServiceTarget service, boolean replace) throws IOException {
+        boolean stopped = service.service().flag("Stopped");
+        if (stopped) {
+            lifecycle.send(ServiceRoutes.START, "start", service);
+        }
+        // Starting alone does not repeat a job that has succeeded.
+        boolean succeeded = service.service().has("JobStatus")
+                && ProjectLifecycle.replicas(before, service.name()).stream()
+                        .allMatch(each -> DeployedService.state(each.task()).equals("complete"));
+        if (replace && (!stopped || succeeded)) {
+            lifecycle.send(ServiceRoutes.RESTART, "restart", service);
+        }
+    }
+
+    private void await(List<ServiceTarget> started, boolean untilHealthy) throws IOException, InterruptedException {
+        if (session.dryRun()) {
+            return;
+        }
+        List<String> names = started.stream().map(ServiceTarget::name).toList();
+        if (watch == null) {
+            new TaskWaitOptions(timeoutSeconds)
+                    .await(
+                            session.terminal(),
+                            session::progress,
+                            names,
+                            "starting",
+                            name -> TaskProgress.ofStart(session.api(), name, earlierTasks, true));
+            return;
+        }
+        // A dependency that fails would hold the tasks for ever.
+        Set<String> healthy = started.stream()
+                .flatMap(each -> DependencyEntry.of(each.service().fields("Spec")).stream())
+                .filter(DependencyEntry::requiresReadiness)
+                .map(DependencyEntry::service)
+                .filter(name ->
+                        services.all().stream().anyMatch(each -> each.name().equals(name)))
+                .collect(Collectors.toCollection(HashSet::new));
+        if (untilHealthy) {
+            healthy.addAll(names);
+        }
+        watch.await(Stream.concat(names.stream(), healthy.stream()).distinct().toList(), healthy);
+    }
+}

@@ -129,7 +129,9 @@ public final class RecentDeployments {
         return name(update)
                 + switch (update.getPhase()) {
                     case ROLLED_BACK -> " failed and was undone" + ago;
-                    case FAILED -> " failed" + ago + ", and its changes stay";
+                    case FAILED ->
+                        " failed" + ago + ", and its changes stay"
+                                + (update.getKeptReason().isEmpty() ? "" : ", because " + update.getKeptReason());
                     default -> " changed " + StackUpdates.title(update.getStack()) + ago;
                 };
     }

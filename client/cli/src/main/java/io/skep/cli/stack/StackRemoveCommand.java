@@ -11,7 +11,7 @@ import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.cli.volume.VolumePaths;
+import io.skep.cli.engine.VolumePaths;
 import io.skep.common.ByteSizes;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;

@@ -13,6 +13,7 @@ import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
+import io.skep.cli.engine.VolumePaths;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import java.io.IOException;

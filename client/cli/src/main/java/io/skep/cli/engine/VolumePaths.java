@@ -1,4 +1,4 @@
-package io.skep.cli.volume;
+package io.skep.cli.engine;
 
 import static io.skep.cli.engine.JsonFields.printable;
 

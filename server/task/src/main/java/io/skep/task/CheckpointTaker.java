@@ -21,7 +21,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Copies volumes and host paths to staging directories, and makes the copies their checkpoints. */
@@ -30,8 +32,15 @@ final class CheckpointTaker implements VolumeWorker {
     private final Supplier<Volumes> volumes;
     private final VolumePasses passes;
     private final ClaimedPaths paths;
+    private final PausedPass pausedPass;
 
-    CheckpointTaker(VolumeOperation operation, Supplier<Volumes> volumes, VolumePasses passes, ClaimedPaths paths) {
+    CheckpointTaker(
+            VolumeOperation operation,
+            Supplier<Volumes> volumes,
+            VolumePasses passes,
+            ClaimedPaths paths,
+            PausedPass pausedPass) {
+        this.pausedPass = pausedPass;
         this.paths = paths;
         this.operation = operation;
         this.volumes = volumes;
@@ -50,6 +59,9 @@ final class CheckpointTaker implements VolumeWorker {
     @Override
     public void run() throws IOException, TaskFailure, InterruptedException {
         VolumeOperation.Checkpoint wanted = operation.getCheckpoint();
+        if (wanted.getLive()) {
+            requireCheap();
+        }
         VolumeCheckpoints checkpoints = volumes.get().checkpoints();
         List<Volume> missing = new ArrayList<>();
         for (Volume volume : passes.requireVolumes()) {
@@ -67,6 +79,31 @@ final class CheckpointTaker implements VolumeWorker {
         if (!missing.isEmpty() || !missingPaths.isEmpty()) {
             take(missing, missingPaths);
         }
+    }
+
+    private void requireCheap() throws IOException, InterruptedException {
+        CopyBudget budget = new CopyBudget();
+        for (VolumeClaim claim : operation.getVolumesList()) {
+            try {
+                if (claim.getHostPath().isEmpty()) {
+                    Path data = Path.of(passes.require(claim).getMountpoint());
+                    budget.measure(claim.getName(), data, Objects.requireNonNull(data.getParent()));
+                } else {
+                    BoundPath path = passes.requirePath(claim);
+                    if (ClaimedPaths.outermost(operation).contains(claim)) {
+                        budget.measure(claim.getName(), path.real(), openStaging(claim, path));
+                    }
+                }
+            } catch (IOException | TaskFailure e) {
+                budget.leaveOut(claim.getName(), String.valueOf(e.getMessage()));
+            }
+        }
+        budget.require();
+    }
+
+    private Path openStaging(VolumeClaim claim, BoundPath path) throws IOException {
+        return paths.staging()
+                .open(stagingId(operation), claim.getName(), paths.checkpoints().location(path));
     }
 
     private Map<VolumeClaim, BoundPath> missingPaths(VolumeOperation.Checkpoint wanted)
@@ -89,7 +126,7 @@ final class CheckpointTaker implements VolumeWorker {
             throws IOException, InterruptedException {
         Map<Path, List<Volume>> byDirectory = new LinkedHashMap<>();
         Map<Path, VolumeClaim> stagedPaths = new LinkedHashMap<>();
-        List<VolumePasses.Copier> copiers = new ArrayList<>();
+        List<TreeMirror> mirrors = new ArrayList<>();
         try (Closer open = Closer.create()) {
             stage(missing, byDirectory);
             TreeSize total = new TreeSize(0, 0);
@@ -97,22 +134,18 @@ final class CheckpointTaker implements VolumeWorker {
                 TreeMirror mirror = open.register(
                         new TreeMirror(VolumePasses.roots(each.getValue()), each.getKey(), InstantSource.system()));
                 total = total.plus(mirror.begin());
-                copiers.add(mirror::pass);
+                mirrors.add(mirror);
             }
             for (Map.Entry<VolumeClaim, BoundPath> each : missingPaths.entrySet()) {
                 BoundPath path = each.getValue();
-                Path directory = paths.staging()
-                        .open(
-                                stagingId(operation),
-                                each.getKey().getName(),
-                                paths.checkpoints().location(path));
+                Path directory = openStaging(each.getKey(), path);
                 stagedPaths.put(directory, each.getKey());
                 AtomicFiles.deleteTree(directory.resolve(HostPathStaging.TREE));
                 TreeMirror mirror = open.register(new TreeMirror(path.asTree(), directory, InstantSource.system()));
                 total = total.plus(begin(mirror, path));
-                copiers.add(mirror::pass);
+                mirrors.add(mirror);
             }
-            passes.run(total, VolumePasses.inTurn(copiers));
+            passes.run(total, (last, progress) -> pass(mirrors, last, progress));
             passes.requireNoWriters(true);
             for (Map.Entry<Path, VolumeClaim> each : stagedPaths.entrySet()) {
                 paths.checkpoints()
@@ -136,6 +169,17 @@ final class CheckpointTaker implements VolumeWorker {
                 }
             }
             throw e;
+        }
+    }
+
+    private void pass(List<TreeMirror> mirrors, boolean last, Consumer<TreeSize> progress) throws IOException {
+        if (last && operation.getCheckpoint().getLive()) {
+            pausedPass.run(operation.getVolumesList(), mirrors, progress);
+        } else {
+            VolumePasses.inTurn(mirrors.stream()
+                            .<VolumePasses.Copier>map(mirror -> mirror::pass)
+                            .toList())
+                    .pass(last, progress);
         }
     }
 

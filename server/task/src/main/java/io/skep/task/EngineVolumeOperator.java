@@ -48,6 +48,7 @@ final class EngineVolumeOperator implements VolumeOperator {
     private final Path volumesDirectory;
     private final Path execRoot;
     private final EngineReplicas replicas;
+    private final PausedPass pausedPass;
 
     /** Completes when the cancelled operations have ended and their staging directories are out of the way. */
     private CompletableFuture<?> settled = CompletableFuture.completedFuture(null);
@@ -65,6 +66,7 @@ final class EngineVolumeOperator implements VolumeOperator {
         this.volumesDirectory = volumesDirectory;
         this.execRoot = execRoot;
         this.jobs = jobs;
+        this.pausedPass = new PausedPass(new DataWriters(containers), jobs.pauses());
         this.images = images;
         this.claims = claims;
         this.paths = new ClaimedPaths(
@@ -87,7 +89,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
             case JOB -> jobs.worker(operation, context, claims);
             case PULL -> () -> pull(operation.getPull());
-            case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context), paths);
+            case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context), paths, pausedPass);
             case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users, paths);
             case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
             case RENAME -> new VolumeRenamer(operation, volumes, users);
@@ -184,6 +186,11 @@ final class EngineVolumeOperator implements VolumeOperator {
                     .setState(VolumeReport.State.SUCCEEDED)
                     .addAllSetAside(worker.setAside())
                     .addAllUnrestoredVolumes(worker.unrestoredVolumes())
+                    .build();
+        } catch (CopyBudget.UncopiedException e) {
+            return VolumeReport.newBuilder()
+                    .setState(VolumeReport.State.FAILED)
+                    .putAllUncopied(e.reasons())
                     .build();
         } catch (IOException | TaskFailure | RuntimeException e) {
             if (Thread.interrupted()) {

@@ -94,13 +94,24 @@ final class VolumePasses {
 
     /** Returns the outermost host paths, after checking that they can be copied. */
     Map<VolumeClaim, BoundPath> requirePaths() throws IOException, InterruptedException {
-        for (VolumeClaim claim : ClaimedPaths.all(operation)) {
+        return requirePaths(operation);
+    }
+
+    /** Returns one host path, after the same checks. */
+    BoundPath requirePath(VolumeClaim claim) throws IOException, InterruptedException {
+        return Objects.requireNonNull(
+                requirePaths(VolumeOperation.newBuilder().addVolumes(claim).build())
+                        .get(claim));
+    }
+
+    private Map<VolumeClaim, BoundPath> requirePaths(VolumeOperation part) throws IOException, InterruptedException {
+        for (VolumeClaim claim : ClaimedPaths.all(part)) {
             HostPathCheck.require(claim);
             if (!HostPath.of(claim.getHostPath()).exists()) {
                 throw new IOException(claim.getHostPath() + " does not exist; check that its disk is mounted");
             }
         }
-        return paths.resolve(operation);
+        return paths.resolve(part);
     }
 
     /** Returns a copier that runs several in turn, and adds up their progress. */
@@ -137,7 +148,7 @@ final class VolumePasses {
     }
 
     /** Returns the volume, after the checks that a task would make. One that no task has created yet is empty. */
-    private Volume require(VolumeClaim claim) throws TaskFailure, IOException {
+    Volume require(VolumeClaim claim) throws TaskFailure, IOException {
         claims.mark(claim);
         Volume volume = volumes.get()
                 .create(CreateVolume.newBuilder()
@@ -155,6 +166,10 @@ final class VolumePasses {
 
     /** The hold stops only tasks, and only those that the managers know to be running. */
     void requireNoWriters(boolean includingTasks) throws IOException {
+        if (operation.getCheckpoint().getLive()) {
+            // Its writers are paused instead.
+            return;
+        }
         for (VolumeClaim claim : operation.getVolumesList()) {
             boolean isVolume = claim.getHostPath().isEmpty();
             for (ContainerRecord container : isVolume

@@ -14,8 +14,6 @@ import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.IdleTree;
-import io.skep.engine.record.ContainerStatus;
-import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
@@ -44,9 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,7 +63,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     /** With fewer files, the final pass is as quick as tagging the first, which locks the repository. */
     private static final int MANY_FILES = 10_000;
 
-    private final Supplier<Containers> containers;
+    private final DataWriters writers;
     private final Supplier<Volumes> volumes;
     private final Supplier<Execs> execs;
     private final TaskVolumes claims;
@@ -84,7 +80,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             Lock uploads) {
         this.uploads = uploads;
         this.claims = claims;
-        this.containers = containers;
+        this.writers = new DataWriters(containers);
         this.volumes = volumes;
         this.execs = execs;
         this.pauses = pauses;
@@ -249,13 +245,13 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     private Restic.Saved finalPass(VolumeClaim claim, Duration limit, Pass pass)
             throws IOException, InterruptedException {
         // In both modes, this includes standalone containers.
-        try (var _ = pauses.pause(running(claim))) {
+        try (var _ = pauses.pause(writers.running(claim))) {
             long paused = System.nanoTime();
             Supplier<Duration> left = () -> limit.minusNanos(System.nanoTime() - paused);
-            Map<String, Object> before = states(claim);
+            Map<String, Object> before = writers.states(claim);
             try {
                 Restic.Saved saved = pass.run(left);
-                return new Restic.Saved(saved.snapshot(), saved.complete() && before.equals(states(claim)));
+                return new Restic.Saved(saved.snapshot(), saved.complete() && before.equals(writers.states(claim)));
             } catch (IOException e) {
                 if (left.get().isPositive()) {
                     throw e;
@@ -295,7 +291,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
 
     /** Returns false if the service has no container in which the command could run. */
     private boolean dump(VolumeClaim claim, Path data, VolumeJob.Dump dump) throws IOException, InterruptedException {
-        for (Container container : running(claim)) {
+        for (Container container : writers.running(claim)) {
             if (dump.getServiceId().equals(container.record().getConfig().getLabelsOrDefault(SERVICE_LABEL, ""))) {
                 Instant start = Instant.now();
                 String errors = DumpCommand.run(execs.get(), container, dump.getCommand());
@@ -309,36 +305,6 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             }
         }
         return false;
-    }
-
-    private List<Container> writers(VolumeClaim claim) throws IOException {
-        Predicate<MountPoint> ofData = claim.getHostPath().isEmpty()
-                ? mount -> mount.getType().equals("volume") && mount.getName().equals(claim.getName())
-                : BoundPath.of(claim.getHostPath())::contains;
-        return containers.get().all().stream()
-                .filter(container -> container.record().getMountsList().stream()
-                        .anyMatch(mount -> mount.getWritable() && ofData.test(mount)))
-                .toList();
-    }
-
-    private List<Container> running(VolumeClaim claim) throws IOException {
-        return writers(claim).stream()
-                .filter(container -> List.of(ContainerStatus.RUNNING, ContainerStatus.PAUSED)
-                        .contains(container.record().getState().getStatus()))
-                .toList();
-    }
-
-    /** Changes when a writer starts, stops or is unpaused. One that runs unpaused never equals its earlier state. */
-    private Map<String, Object> states(VolumeClaim claim) throws IOException {
-        return writers(claim).stream()
-                .filter(container -> container.record().getState().getStatus() != ContainerStatus.CREATED)
-                .collect(Collectors.toMap(
-                        Container::id,
-                        container -> container.record().getState().getStatus() == ContainerStatus.RUNNING
-                                ? new Object()
-                                : List.of(
-                                        container.record().getState().getStatus(),
-                                        container.record().getState().getStartedAt())));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.skep.control.activity;
 
+import io.skep.control.model.LiveCopies;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -61,6 +62,11 @@ public final class RecordedActivities {
         for (StackUpdate update : state.stackUpdates().values()) {
             if (!update.hasFinishedAt()) {
                 add.accept(deployment(state, update));
+            }
+            if (LiveCopies.isInProgress(update)) {
+                // Like a backup, it reads the data and pauses its writers.
+                add.accept(Activity.ofStack(ActivityKind.BACKUP, update.getStack(), update.getVolumesList())
+                        .withId(update.getId() + "/copy"));
             }
         }
         for (Task task : state.oneOffTasks()) {
@@ -130,7 +136,7 @@ public final class RecordedActivities {
 
     private static Activity deployment(ClusterState state, StackUpdate update) {
         ActivityKind kind = update.getRequest().getPlain() ? ActivityKind.DEPLOYMENT : ActivityKind.SAFE_UPDATE;
-        List<String> data = update.getVolumesList();
+        List<String> data = kind == ActivityKind.DEPLOYMENT ? List.of() : update.getVolumesList();
         if (kind == ActivityKind.SAFE_UPDATE && update.getPhase() == StackUpdate.Phase.WAITING && data.isEmpty()) {
             // It records its volumes only when it begins.
             data = state.volumes().values().stream()

@@ -274,7 +274,9 @@ public final class FeatureGate {
         if (change.getStart().getStatesCount() > 0) {
             return new Feature("a deployment that starts or stops services", FeatureLevel.DATA_ACTIVITIES);
         }
-        if (change.hasDeleteCopy()) {
+        if (change.getStart().getCopyIfCheap()) {
+            return new Feature("a deployment by skep compose", FeatureLevel.DATA_ACTIVITIES);
+        } else if (change.hasDeleteCopy()) {
             return new Feature("deleting the copy of a safe update", FeatureLevel.OBSERVED_APPS);
         } else if (change.getRollBack().hasTo() || change.getRollBack().getSpecsOnly()) {
             return new Feature("a return to an earlier deployment", FeatureLevel.OBSERVED_APPS);

@@ -85,18 +85,26 @@ public final class StackUpdates {
     /** Returns whether the tasks of a stack that start now must take no requests from outside it. */
     public static boolean isolates(ClusterState state, String stack) {
         StackUpdate update = active(state, stack);
-        return update != null && isIsolated(update);
+        // The restore of a live copy is never undone, and its stack may be one that cannot be isolated.
+        return update != null && isIsolated(update) && !update.getLiveCopy();
     }
 
     public static boolean isIsolated(StackUpdate update) {
         return update.getProtectsData() && !update.hasFinishedAt() && update.getPhaseValue() >= Phase.STOPPING_VALUE;
     }
 
+    /** Returns whether an update has begun to stop a service for the sake of its stack's data. */
+    public static boolean stops(StackUpdate update, Service service) {
+        return isIsolated(update)
+                || (LiveCopies.isInProgress(update)
+                        && update.getStoppedForCopyList().contains(DisplayFormat.serviceName(service)));
+    }
+
     /** Returns whether no task of a service may start, because its stack's data is being copied or restored. */
     public static boolean holdsTasks(ClusterState state, Service service) {
         StackUpdate update = active(state, service);
         return update != null
-                && isIsolated(update)
+                && stops(update, service)
                 && update.getPhase() != Phase.STARTING
                 && update.getPhase() != Phase.RESTARTING;
     }

@@ -3,6 +3,7 @@ package io.skep.control.update;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.LiveCopies;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
@@ -139,7 +140,9 @@ public final class DirectChanges {
     }
 
     private static boolean isExtensible(StackUpdate entry) {
-        return StackUpdates.isDirect(entry) && (entry.getFirst() || entry.getPreviousCount() > 0);
+        return StackUpdates.isDirect(entry)
+                && !LiveCopies.isForRun(entry)
+                && (entry.getFirst() || entry.getPreviousCount() > 0);
     }
 
     /** Returns whether an entry may not list its last changes yet. */

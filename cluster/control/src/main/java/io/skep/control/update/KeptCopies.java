@@ -133,6 +133,9 @@ public final class KeptCopies {
                 next.addNotes("not restored: " + String.join(", ", update.getUnrestoredVolumesList())
                         + "; an earlier, abandoned restore used that copy, and what was written since then stays");
             }
+            if (update.getPhase() == Phase.SUCCEEDED) {
+                next.addAllUnrestoredVolumes(update.getUncopiedList());
+            }
         } else if (update.getPhase() != Phase.ROLLED_BACK && !(StackHistory.tookEffect(update) && exists(update))) {
             discardCopies(next);
         }
@@ -173,7 +176,7 @@ public final class KeptCopies {
     }
 
     /** Tells the nodes to delete their copies, complete or not. */
-    private static StackUpdate.Builder discardCopies(StackUpdate.Builder update) {
+    static StackUpdate.Builder discardCopies(StackUpdate.Builder update) {
         List<NodeWork> copies = update.getNodesList().stream()
                 .filter(work -> work.getVolumesCount() > 0 && work.getCopy() != Copy.RESTORED)
                 .map(work ->

@@ -65,7 +65,12 @@ final class RollbackTarget {
             update.getRequestBuilder().setPlain(true).getObjectsBuilder();
         } else {
             update.addAllUnrestoredVolumes(KeptCopies.volumes(undone, Copy.RESTORED));
+            update.setLiveCopy(undone.getLiveCopy()).addAllUncopied(undone.getUncopiedList());
             warnAboutOlderNodes(undone);
+            BrokenVersions.before(history, undone)
+                    .filter(KeptCopies::exists)
+                    .ifPresent(broken -> update.addNotes("WARNING: deployment " + broken.getNumber()
+                            + " never worked; to undo that too, run: " + history.undoCommand(broken, true)));
         }
         names.stream().map(target::get).filter(Objects::nonNull).forEach(this::requireNoOldName);
         update.setUndoes(undone.getId())
@@ -151,7 +156,10 @@ final class RollbackTarget {
             StackUpdate undone = state.stackUpdates().get(last.getUndoes());
             if (last.getRequest().getPlain()
                     && undone != null
-                    && undone.getNumber() == history.beforeEdits(history.replacedBy(last))) {
+                    && history.entry(history.beforeEdits(history.replacedBy(last)))
+                            .filter(each -> each.equals(undone)
+                                    || BrokenVersions.skip(history, each).equals(undone))
+                            .isPresent()) {
                 return null;
             }
             throw refusal(title() + " has no previous deploy to return to, because its last deployment was a rollback;"
@@ -160,12 +168,12 @@ final class RollbackTarget {
             throw refusal(title() + " has no previous deploy: skep stack deploy has not updated it yet;"
                     + " for one service, use skep service rollback");
         }
-        return last;
+        return BrokenVersions.skip(history, last);
     }
 
     /** Never falls back to an older copy, which would set aside more writes than the operator expects. */
     private StackUpdate lastCopy() {
-        return history.last(each -> each.getProtectsData()
+        return history.last(each -> (each.getProtectsData() || each.getLiveCopy())
                         && (StackHistory.tookEffect(each) || KeptCopies.exists(each) || isAbandonedRestore(each)))
                 .map(each ->
                         StackHistory.isRollback(each) ? state.stackUpdates().get(each.getUndoes()) : each)

@@ -10,6 +10,7 @@ import io.skep.control.rotation.RotationCommands;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Command;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -47,7 +48,13 @@ public final class StackLock {
     private static boolean tolerates(StackUpdate update, Command command) {
         return update.getPhase() == StackUpdate.Phase.WAITING
                 ? command.hasRunJob() || command.hasChangeServiceState()
-                : command.hasRunJob() && update.getRequest().getPlain();
+                : update.getRequest().getPlain() && (command.hasRunJob() || startsTasks(command));
+    }
+
+    private static boolean startsTasks(Command command) {
+        ChangeServiceState.Action action = command.getChangeServiceState().getAction();
+        return command.hasChangeServiceState()
+                && (action == ChangeServiceState.Action.START || action == ChangeServiceState.Action.RESTART);
     }
 
     /** An aborted update is retried if it is automatic, unlike one that another deployment has superseded. */
@@ -64,7 +71,9 @@ public final class StackLock {
         if (!update.getRequest().getPlain() && update.getPhase() != StackUpdate.Phase.WAITING) {
             throw busy(update);
         }
-        UpdateRecords.finish(transaction, now, update.toBuilder(), StackUpdate.Phase.SUPERSEDED);
+        StackUpdate.Builder next = update.toBuilder();
+        LateVerdicts.defer(transaction.state(), next, _ -> true);
+        UpdateRecords.finish(transaction, now, next, StackUpdate.Phase.SUPERSEDED);
     }
 
     private static CommandException busy(StackUpdate update) {

@@ -250,11 +250,20 @@ final class StackSpecs {
                     .setSpec(RenamedVolumes.follow(before, kept.getSpec()))
                     .build();
             Service current = transaction.state().services().byName(DisplayFormat.serviceName(previous));
-            if ((current == null || !current.getSpec().equals(previous.getSpec()))
+            if ((current == null || differs(update, current, previous))
                     && !update.getKeptServicesList().contains(DisplayFormat.serviceName(previous))) {
                 transaction.put(Kind.SERVICE, restored(transaction.state(), now, update, previous, current));
             }
         }
+    }
+
+    /** A restart of a service that the deployment has not changed is nothing to undo. */
+    private static boolean differs(StackUpdate update, Service current, Service previous) {
+        ServiceSpec.Builder spec = previous.getSpec().toBuilder();
+        if (!update.getServicesList().contains(DisplayFormat.serviceName(current))) {
+            spec.getTaskBuilder().setForceUpdate(current.getSpec().getTask().getForceUpdate());
+        }
+        return !current.getSpec().equals(spec.build());
     }
 
     private Service restored(

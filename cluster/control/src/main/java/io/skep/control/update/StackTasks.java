@@ -20,7 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Stops and restarts all tasks of a stack. Their replacements are held for as long as the update's phase says. */
+/** Stops and restarts the tasks of a stack. Their replacements are held for as long as the update's phase says. */
 final class StackTasks {
     private final Slots slots;
     private final TaskReplacer replacer;
@@ -37,8 +37,8 @@ final class StackTasks {
     boolean stop(Transaction transaction, Instant now, StackUpdate update) {
         ClusterState state = transaction.state();
         List<Service> live = StackUpdates.services(state, update.getStack()).stream()
-                .filter(service ->
-                        tasks(state, service).anyMatch(task -> mayRun(task) || !TaskStates.isStopped(state, task)))
+                .filter(service -> StackUpdates.stops(update, service)
+                        && tasks(state, service).anyMatch(task -> mayRun(task) || !TaskStates.isStopped(state, task)))
                 .toList();
         List<String> needed = live.stream()
                 .flatMap(service -> Dependency.of(service).stream())
@@ -55,13 +55,14 @@ final class StackTasks {
             }
         }
         return live.isEmpty()
-                && update.getNodesList().stream()
-                        .allMatch(work -> Holds.haveStopped(
-                                state,
-                                work.getVolumesList().stream()
-                                        .map(VolumeClaim::getName)
-                                        .toList(),
-                                work.getNodeId()));
+                && (!update.getProtectsData()
+                        || update.getNodesList().stream()
+                                .allMatch(work -> Holds.haveStopped(
+                                        state,
+                                        work.getVolumesList().stream()
+                                                .map(VolumeClaim::getName)
+                                                .toList(),
+                                        work.getNodeId())));
     }
 
     private static boolean mayRun(Task task) {
@@ -79,6 +80,9 @@ final class StackTasks {
     void renew(Transaction transaction, Instant now, StackUpdate update) {
         ClusterState state = transaction.state();
         for (Service service : StackUpdates.services(state, update.getStack())) {
+            if (!StackUpdates.stops(update, service)) {
+                continue;
+            }
             for (SlotKey key : slots.of(service.getId())) {
                 List<Task> slot = slots.tasks(state, key);
                 for (Task task : slot) {

@@ -12,13 +12,13 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.ExpectedPorts;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.LiveCopies;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.AutomaticUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
-import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
@@ -57,11 +57,7 @@ public final class StackUpdateCommands {
                         start(transaction, now, update.setSurvey(command.getVolumeSurvey()), change.getStart());
                     case ROLL_BACK -> rollBack(transaction, now, update, change.getRollBack());
                     case CANCEL ->
-                        cancel(
-                                transaction,
-                                now,
-                                change.getStack(),
-                                change.getCancel().getForce());
+                        cancel(transaction, now, update, change.getCancel().getForce());
                     case DELETE_COPY -> KeptCopies.delete(transaction, change.getStack(), change.getDeleteCopy());
                     case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
                 });
@@ -102,6 +98,9 @@ public final class StackUpdateCommands {
         }
         update.setRequest(request.toBuilder()
                         .setAutomatic(automatic)
+                        .setKeepFailed(request.getKeepFailed() || request.getCopyIfCheap())
+                        // skep compose returns before the verdict.
+                        .setDetached(request.getDetached() || request.getCopyIfCheap())
                         .setOrigin(ControlCharacters.escape(request.getOrigin())))
                 .addAllPrevious(UpdateRecords.snapshot(state, update.getStack()))
                 .addAllServices(request.getRemoveServicesList());
@@ -112,11 +111,32 @@ public final class StackUpdateCommands {
             }
             update.addServices(spec.getAnnotations().getName());
         }
-        if (update.getServicesCount() == 0
+        if (request.getCopyIfCheap() && !request.getPlain()) {
+            throw invalid("a safe update always copies the data; set Plain, or omit CopyIfCheap");
+        } else if (LiveCopies.isForRun(update)) {
+            prepareCopyForRun(state, now, update);
+        } else if (update.getServicesCount() == 0
                 || new TreeSet<>(update.getServicesList()).size() < update.getServicesCount()) {
             throw invalid("name at least one service, and each only once");
         }
         return submit(transaction, now, update);
+    }
+
+    /** It counts as an edit, so that a rollback of specs looks past it. */
+    private static void prepareCopyForRun(ClusterState state, Instant now, StackUpdate.Builder update) {
+        if (!update.getRequest().getCopyIfCheap()
+                || update.getServicesCount() > 0
+                || update.getRequest().getCopyBeforeImage().length() > TEXT_LENGTH_MAX) {
+            throw invalid("CopyBeforeImage needs the name of an image, CopyIfCheap, and no services");
+        }
+        StackUpdate.Builder trial = update.clone();
+        new LiveCopyPlan(state, trial, now).record(state);
+        if (!trial.getLiveCopy()) {
+            throw new CommandException(
+                    Code.NOT_FOUND,
+                    StackUpdates.title(update.getStack()) + " has no data that needs a copy before this image");
+        }
+        update.setDirect(StackUpdate.Direct.EDIT).addChanges("a command ran a new image");
     }
 
     private String rollBack(
@@ -155,33 +175,36 @@ public final class StackUpdateCommands {
                 .setReplaces(history.current())
                 .addAllListeners(ExpectedPorts.observe(state, update.getStack()))
                 .addAllChanges(UpdateChanges.of(state.services()::byName, after.services()::byName, requested));
-        if (plain && StackHistory.isRollback(requested)) {
-            return UpdateRecords.enter(transaction, now, update, Phase.REVERTING)
+        BrokenVersions.record(state, now, history, update);
+        if (plain) {
+            update.addAllNodes(ImagePulls.ofPlain(
+                    state, after, requested, requested.getRequest().getCopyIfCheap()));
+            return UpdateRecords.enter(transaction, now, update, begin(transaction, now, update))
                     .getId();
-        } else if (plain) {
-            return begin(transaction, now, update);
         }
         update.setProtectsData(new UpdatePlan(state, after, requested).protectsData());
         return UpdateRecords.enter(transaction, now, update, Phase.WAITING).getId();
     }
 
-    /** A plain deployment has nothing to prepare, so its first changes are in effect when the request returns. */
-    private String begin(Transaction transaction, Instant now, StackUpdate.Builder update) {
+    /** Returns a plain deployment's first phase. With nothing to prepare, its first changes take effect at once. */
+    private Phase begin(Transaction transaction, Instant now, StackUpdate.Builder update) {
         ClusterState state = transaction.state();
-        update.setFirst(update.getPreviousCount() == 0).setSince(ProtoTimes.timestamp(now));
-        StackHealth health = new StackHealth(state, update.build(), now, now, _ -> true);
-        new RollbackScope(state, update, health).chooseTarget(now);
-        StackUpdates.services(state, update.getStack()).stream()
-                .filter(service -> !health.isUp(service))
-                .map(DisplayFormat::serviceName)
-                .forEach(update::addUnhealthyBefore);
-        List<String> due = new UpdateOrder(state, update.build(), health).due();
+        boolean rollback = !update.getUndoes().isEmpty();
+        update.setFirst(!rollback && update.getPreviousCount() == 0);
+        if (update.getNodesCount() > 0 || new LiveCopyPlan(state, update, now).isWanted()) {
+            return Phase.PREPARING;
+        } else if (rollback) {
+            return Phase.REVERTING;
+        }
+        PlainPreparation.assess(state, now, update);
+        List<String> due = PlainPreparation.due(state, now, update);
         specs.apply(transaction, now, update.build(), due);
-        return UpdateRecords.enter(transaction, now, update.addAllApplied(due), Phase.STARTING)
-                .getId();
+        update.addAllApplied(due);
+        return Phase.STARTING;
     }
 
-    private static String cancel(Transaction transaction, Instant now, String stack, boolean force) {
+    private String cancel(Transaction transaction, Instant now, StackUpdate.Builder request, boolean force) {
+        String stack = request.getStack();
         StackUpdate update = StackUpdates.active(transaction.state(), stack);
         if (update == null) {
             throw new CommandException(
@@ -192,6 +215,14 @@ public final class StackUpdateCommands {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
                     StackUpdates.title(stack) + " has no previous deploy: its first one is still in progress");
+        } else if (update.getLiveCopy() && update.getPhase() == Phase.STARTING && update.getVolumesCount() > 0) {
+            // As a deployment of its own, so that the copy stays with the specs that it belongs to.
+            String id = rollBack(
+                    transaction,
+                    now,
+                    request,
+                    ChangeStackUpdate.RollBack.newBuilder().setSpecsOnly(true).build());
+            return id.isEmpty() ? update.getId() : id;
         } else if (update.getPhaseValue() <= Phase.STARTING_VALUE) {
             UpdateRecords.fail(transaction, now, update.toBuilder().setCancelled(true), "");
         }

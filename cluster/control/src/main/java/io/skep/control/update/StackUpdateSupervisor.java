@@ -14,12 +14,14 @@ import io.skep.wire.VolumeSurvey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,7 @@ public final class StackUpdateSupervisor implements Loop {
     private final UpdateStep.Leader leader;
     private final StackObjects objects;
     private final HistoryReaper reaper;
+    private final LateVerdicts lateVerdicts;
     /** The last records of the deployments that have just finished. */
     private final List<StackUpdate> toSettle = new ArrayList<>();
 
@@ -52,6 +55,7 @@ public final class StackUpdateSupervisor implements Loop {
                 now, new StackSpecs(ids, commands), new StackTasks(slots), liveness, surveys, new HeldTime());
         this.objects = new StackObjects(commands);
         this.reaper = new HistoryReaper(state);
+        this.lateVerdicts = new LateVerdicts(state, leader);
         this.recheckAt = now;
         state.stackUpdates().values().forEach(update -> track(state, update));
     }
@@ -68,6 +72,7 @@ public final class StackUpdateSupervisor implements Loop {
     @Override
     public void observe(Event<?> event, ClusterState state) {
         reaper.observe(event, state);
+        lateVerdicts.observe(event, state);
         if (event.object() instanceof StackUpdate update) {
             track(state, update);
             if (update.hasFinishedAt()) {
@@ -103,11 +108,16 @@ public final class StackUpdateSupervisor implements Loop {
                 new UpdateStep(leader, transaction, now, update).run();
             }
         }
+        lateVerdicts.act(transaction, now);
         reaper.act(transaction, now);
     }
 
     @Override
     public @Nullable Instant nextWake() {
-        return activeStacks.isEmpty() ? reaper.nextWake() : recheckAt;
+        return activeStacks.isEmpty()
+                ? Stream.concat(Stream.ofNullable(reaper.nextWake()), Stream.ofNullable(lateVerdicts.nextWake()))
+                        .min(Comparator.naturalOrder())
+                        .orElse(null)
+                : recheckAt;
     }
 }

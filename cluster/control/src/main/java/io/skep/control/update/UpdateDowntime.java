@@ -18,7 +18,9 @@ public record UpdateDowntime(StackUpdate update) implements SupervisedOperation 
 
     /** Returns null in any other phase. */
     public static @Nullable UpdateDowntime of(StackUpdate update) {
-        return update.getPhase() == StackUpdate.Phase.STOPPING || update.getPhase() == StackUpdate.Phase.COPYING
+        return update.getProtectsData()
+                        && (update.getPhase() == StackUpdate.Phase.STOPPING
+                                || update.getPhase() == StackUpdate.Phase.COPYING)
                 ? new UpdateDowntime(update)
                 : null;
     }

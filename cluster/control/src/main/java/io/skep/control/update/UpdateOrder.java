@@ -32,6 +32,7 @@ import java.util.function.Predicate;
 final class UpdateOrder {
     private final StackUpdate update;
     private final StackHealth health;
+    private final StartProgress start;
     private final Map<String, Service> deployed = new TreeMap<>();
     /** The stack's specs once all changes are made. */
     private final Map<String, ServiceSpec> wanted = new TreeMap<>();
@@ -46,6 +47,7 @@ final class UpdateOrder {
     UpdateOrder(ClusterState state, StackUpdate update, StackHealth health) {
         this.update = update;
         this.health = health;
+        this.start = new StartProgress(state, health);
         for (Service service : StackUpdates.services(state, update.getStack())) {
             deployed.put(DisplayFormat.serviceName(service), service);
             wanted.put(DisplayFormat.serviceName(service), service.getSpec());
@@ -111,7 +113,11 @@ final class UpdateOrder {
 
     private boolean isHealthy(String name) {
         Service service = deployed.get(name);
-        return service != null && health.problem(List.of(service)) == null;
+        // As in Compose, skep compose goes on without the time that a verdict takes.
+        return service != null
+                && (update.getRequest().getCopyIfCheap()
+                        ? start.isReady(service)
+                        : health.problem(List.of(service)) == null);
     }
 
     /** Returns the stack's services that the named ones require, directly or not. */

@@ -68,7 +68,7 @@ final class UpdatePlan {
             anonymousVolumes.putAll(data.anonymousVolumes());
             obstacles.addAll(data.obstacles());
         }
-        if (protectsData()) {
+        if (protectsData() && !update.getLiveCopy()) {
             obstacles.addAll(IsolationCheck.obstacles(
                     before,
                     update.getStack(),

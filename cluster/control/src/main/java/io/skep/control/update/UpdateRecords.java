@@ -1,6 +1,7 @@
 package io.skep.control.update;
 
 import io.skep.control.follow.FollowedStacks;
+import io.skep.control.model.LiveCopies;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskLimit;
@@ -78,7 +79,7 @@ public final class UpdateRecords {
     static void finish(Transaction transaction, Instant now, StackUpdate.Builder update, Phase outcome) {
         for (String name : update.getVolumesList()) {
             VolumeRecord volume = transaction.state().volumes().get(name);
-            if (volume != null) {
+            if (volume != null && update.getProtectsData()) {
                 transaction.put(
                         Kind.VOLUME, volume.toBuilder().clearUpdatingStack().build());
             }
@@ -91,7 +92,9 @@ public final class UpdateRecords {
         // The change that supersedes it may need the new secrets, and a kept service can still be rolled back.
         boolean undone = outcome == Phase.ROLLED_BACK
                 ? update.getKeptServicesCount() == 0
-                : update.getAppliedCount() == 0 && outcome != Phase.SUPERSEDED;
+                : update.getAppliedCount() == 0
+                        && !LiveCopies.isForRun(update)
+                        && (outcome != Phase.SUPERSEDED || !update.getUndoes().isEmpty());
         if (undone) {
             // A rollback that a leader of an earlier release began has restored its specs without recording that.
             if (update.getUndoes().isEmpty() || outcome == Phase.SUCCEEDED) {
@@ -108,7 +111,7 @@ public final class UpdateRecords {
         announce(transaction, now, enter(transaction, now, update, outcome));
     }
 
-    private static void announce(Transaction transaction, Instant now, StackUpdate update) {
+    static void announce(Transaction transaction, Instant now, StackUpdate update) {
         if (FollowedStacks.isRetried(transaction.state(), update)) {
             return;
         }

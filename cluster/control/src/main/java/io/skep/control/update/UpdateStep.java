@@ -47,12 +47,12 @@ import org.jspecify.annotations.Nullable;
  * restore has no time limit, because neither version may run on half of it.
  *
  * <p>An update that rolls skips stopping, copying and restoring. An operator's rollback goes from STOPPING to
- * RESTORING, or begins at REVERTING if it leaves the data alone. A plain deployment rolls and begins at STARTING; it
- * may also end as FAILED or SUPERSEDED.
+ * RESTORING, or begins at REVERTING if it leaves the data alone. A plain deployment rolls after its
+ * {@link PlainPreparation}; it may also end as FAILED or SUPERSEDED.
  */
 final class UpdateStep {
     private static final Duration WAIT_MAX = Duration.ofHours(1);
-    private static final Duration PREPARATION_MAX = Duration.ofHours(6);
+    static final Duration PREPARATION_MAX = Duration.ofHours(6);
 
     /** Lets a client read the failed task's log, which a rollback removes together with a new service. */
     private static final Duration DIAGNOSIS_TIME = Duration.ofMillis(1500);
@@ -67,7 +67,15 @@ final class UpdateStep {
             StackTasks tasks,
             NodeLiveness liveness,
             Consumer<VolumeSurvey> surveys,
-            HeldTime heldTime) {}
+            HeldTime heldTime) {
+        /**
+         * A new leader starts the limit of a phase again, so that a power cut does not count against the new version.
+         */
+        boolean exceeds(StackUpdate update, Duration limit, Instant now) {
+            Instant start = now.minus(limit);
+            return start.isAfter(ProtoTimes.instant(update.getSince())) && start.isAfter(electedAt);
+        }
+    }
 
     private final Leader leader;
     private final Transaction transaction;
@@ -99,6 +107,10 @@ final class UpdateStep {
     void run() {
         // A spec version derives from the state's version, so a service gets at most one in a transaction.
         if (services.stream().anyMatch(service -> service.getMeta().getVersion().getIndex() == transaction.version())) {
+            return;
+        }
+        if (update.getRequest().getPlain() && update.getPhaseValue() < Phase.STARTING_VALUE) {
+            new PlainPreparation(leader, transaction, now, update).run();
             return;
         }
         try {
@@ -247,6 +259,7 @@ final class UpdateStep {
         StackHealth.Problem problem =
                 problem(name -> judged.contains(name) || (update.getProtectsData() && wasHealthy(name)));
         if (problem == null && complete) {
+            LateVerdicts.defer(state, next, Service::getStopped);
             UpdateRecords.finish(transaction, now, next.addAllNotes(health.portWarnings(services)), Phase.SUCCEEDED);
         } else if (problem != null
                 && ((problem.fatal() && !awaitsJob()) || exceeds(timeout().plus(held)))) {
@@ -370,10 +383,8 @@ final class UpdateStep {
         return health.timeout(services);
     }
 
-    /** A new leader starts each limit again, so that a power cut does not count against the new version. */
     private boolean exceeds(Duration limit) {
-        Instant start = now.minus(limit);
-        return start.isAfter(ProtoTimes.instant(update.getSince())) && start.isAfter(leader.electedAt());
+        return leader.exceeds(update, limit, now);
     }
 
     private void enter(Phase phase) {

@@ -1,6 +1,7 @@
 package io.skep.control.update;
 
 import io.skep.common.ShellWords;
+import io.skep.control.model.LiveCopies;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.StackUpdate;
@@ -24,15 +25,21 @@ public final class UpdateText {
         return switch (update.getPhase()) {
             case WAITING, UNRECOGNIZED -> "waiting for " + update.getAwaited();
             case PREPARING ->
-                update.getProtectsData() && update.getUndoes().isEmpty()
-                        ? "pulling images and copying volumes while the stack runs"
-                        : "pulling images";
-            case STOPPING -> "stopping the stack";
+                LiveCopies.isInProgress(update)
+                        ? "copying the volumes"
+                        : update.getProtectsData() && update.getUndoes().isEmpty()
+                                ? "pulling images and copying volumes while the stack runs"
+                                : "pulling images";
+            case STOPPING ->
+                update.getProtectsData()
+                        ? "stopping the stack"
+                        : "stopping " + String.join(", ", update.getStoppedForCopyList());
             case COPYING -> "completing the copy of the volumes";
             case STARTING ->
                 update.getProtectsData()
                         ? "starting the new version in isolation"
-                        : "rolling out the new version, without a copy of data";
+                        : "rolling out the new version"
+                                + (update.getVolumesCount() == 0 ? ", without a copy of data" : "");
             case REVERTING -> "stopping the new version";
             case RESTORING -> "restoring the volumes";
             case RESTARTING -> "starting the previous version";
@@ -78,6 +85,7 @@ public final class UpdateText {
         if (update.getPhase() == Phase.STARTING && !update.getAwaited().isEmpty()) {
             lines.add("waiting for " + update.getAwaited());
         }
+        lines.addAll(ImagePulls.progress(state, update));
         lines.addAll(RestoreScope.describe(state, update));
         lines.addAll(update.getNotesList());
         replaced(update)

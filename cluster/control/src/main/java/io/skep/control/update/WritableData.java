@@ -48,6 +48,7 @@ final class WritableData {
     private final Map<String, Set<String>> anonymous = new TreeMap<>();
     private final List<String> hostPaths = new ArrayList<>();
     private final Set<String> obstacles = new LinkedHashSet<>();
+    private final Map<String, String> refused = new TreeMap<>();
 
     /** @param after the state with the new specs */
     WritableData(ClusterState before, ClusterState after, StackUpdate update) {
@@ -81,6 +82,14 @@ final class WritableData {
 
     List<String> obstacles() {
         return List.copyOf(obstacles);
+    }
+
+    /** Returns the places that cannot be copied as they are, each with the reason. */
+    Map<String, String> uncopied() {
+        Map<String, String> uncopied = new TreeMap<>(refused);
+        anonymous.forEach((service, targets) ->
+                targets.forEach(target -> uncopied.put(target + " of service " + service, "it is not pinned yet")));
+        return uncopied;
     }
 
     /** Includes the slots that a service is about to get, whose volumes may have data from an earlier time. */
@@ -178,7 +187,10 @@ final class WritableData {
                 || mount.isKeptBy(service.getSpec())
                 || (VolumeRecords.settings(before).getPolicy() == VolumeSettings.Policy.PINNED
                         && mount.followsPolicy(service.getSpec()));
-        boolean exists = users.containsKey(mount.name())
+        // The volume of a service that is down may have been removed.
+        boolean exists = users.getOrDefault(mount.name(), Set.of()).stream()
+                        .map(before.services()::byName)
+                        .anyMatch(user -> user != null && !user.getDown())
                 || update.getSurvey().getCopiesList().stream()
                         .anyMatch(copy -> copy.getName().equals(mount.name()));
         return getsRecord && !exists ? null : "is not pinned; pin it with an ordinary deploy first";
@@ -278,6 +290,8 @@ final class WritableData {
 
     private void refuse(Service service, String target, String problem) {
         if (!needsNoCopy(service, target)) {
+            // The advice is for a safe update.
+            refused.put(target + " of service " + DisplayFormat.serviceName(service), problem.split(";", 2)[0]);
             obstacles.add(target + " of service " + DisplayFormat.serviceName(service) + " cannot be copied: " + problem
                     + ", or list the path in the label " + SkepLabel.BACKUP_DISPOSABLE.key()
                     + " if it needs no rollback");

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.control.model.LiveCopies;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -62,6 +63,7 @@ public final class UpdateOperations {
                     .getCheckpointBuilder()
                     .setId(update.getId())
                     .setLast(update.getPhase() == Phase.COPYING)
+                    .setLive(update.getLiveCopy())
                     .addAllKeepIds(keptIds(state, work));
         } else if (update.getPhase() == Phase.RESTORING && work.getCopy() == Copy.COMPLETE && !work.hasRetryAt()) {
             operation
@@ -143,7 +145,9 @@ public final class UpdateOperations {
             VolumeOperation operation = work.getNodeId().equals(report.getNodeId()) ? of(state, update, work) : null;
             if (operation != null && operation.getId().equals(report.getOperationId())) {
                 NodeWork next = after(work, operation, report, now);
-                if (next == null) {
+                if (operation.getCheckpoint().getLive() && report.getUncopiedCount() > 0) {
+                    transaction.put(Kind.STACK_UPDATE, LiveCopies.without(update, i, report.getUncopiedMap()));
+                } else if (next == null) {
                     transaction.put(
                             Kind.STACK_UPDATE, update.toBuilder().removeNodes(i).build());
                 } else if (!next.equals(work)) {

@@ -32,6 +32,8 @@ import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.StartStackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -518,8 +520,17 @@ final class PlainDeploymentTest {
         }
     }
 
+    /** The node pulls images at once. */
     private void run(Command.Builder command) {
         assertThat(cluster.rejection(command)).isNull();
+        VolumeOperations.ofNode(cluster.state(), "a").stream()
+                .filter(VolumeOperation::hasPull)
+                .forEach(pull -> run(Command.newBuilder()
+                        .setReportVolume(VolumeReport.newBuilder()
+                                .setNodeId("a")
+                                .setStack(pull.getStack())
+                                .setOperationId(pull.getId())
+                                .setState(VolumeReport.State.SUCCEEDED))));
     }
 
     private StackUpdate update() {

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 
@@ -44,8 +45,15 @@ public final class TreeMirror implements Closeable {
     /** Measures the trees, and checks that their copies fit. */
     public TreeSize begin() throws IOException {
         TreeSize size = TreeSize.of(roots);
-        space.require(hasReflinks() ? Math.min(size.bytes(), size.files() * SpaceGuard.FILE_BYTES_MIN) : size.bytes());
+        space.require(cost(size, roots.values(), directory));
         return size;
+    }
+
+    /** Returns the number of bytes that a copy of trees of this size writes to a directory. */
+    public static long cost(TreeSize size, Collection<Path> roots, Path directory) throws IOException {
+        return hasReflinks(roots, directory)
+                ? Math.min(size.bytes(), size.files() * SpaceGuard.FILE_BYTES_MIN)
+                : size.bytes();
     }
 
     /** Checks that a copy of this size could be copied back into a directory. */
@@ -53,8 +61,8 @@ public final class TreeMirror implements Closeable {
         new SpaceGuard(directory, advice).require(size.bytes());
     }
 
-    private boolean hasReflinks() throws IOException {
-        for (Path root : roots.values()) {
+    private static boolean hasReflinks(Collection<Path> roots, Path directory) throws IOException {
+        for (Path root : roots) {
             if (!Files.getAttribute(root, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"))) {
                 return false;
             }
@@ -70,6 +78,12 @@ public final class TreeMirror implements Closeable {
 
     /** Copies what has changed, and waits until it is on disk. The parameters are those of {@link TreeSender#pass}. */
     public void pass(boolean last, Consumer<TreeSize> progress) throws IOException {
+        copyChanges(last, progress);
+        sync();
+    }
+
+    /** The part of a pass that reads the trees. */
+    public void copyChanges(boolean last, Consumer<TreeSize> progress) throws IOException {
         TreeManifest next = new TreeManifest(directory);
         try (TreeManifest previous = copied) {
             copied = next;
@@ -78,6 +92,10 @@ public final class TreeMirror implements Closeable {
                 var _ = scanner.scan(roots, last);
             }
         }
+    }
+
+    /** Waits until the copies are on disk. */
+    public void sync() throws IOException {
         writer.sync();
     }
 

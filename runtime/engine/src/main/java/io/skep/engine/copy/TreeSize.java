@@ -13,7 +13,12 @@ import java.util.SortedMap;
  */
 public record TreeSize(long bytes, long files) {
     public static TreeSize of(SortedMap<String, Path> roots) throws IOException {
-        Counter counter = new Counter();
+        return upTo(roots, Long.MAX_VALUE);
+    }
+
+    /** Like {@link #of}, but enters no further directory once it has counted more than a number of files. */
+    public static TreeSize upTo(SortedMap<String, Path> roots, long filesMax) throws IOException {
+        Counter counter = new Counter(filesMax);
         TreeWalker.visitRoots(roots, counter);
         return new TreeSize(counter.bytes, counter.files);
     }
@@ -28,14 +33,19 @@ public record TreeSize(long bytes, long files) {
     }
 
     private static final class Counter implements TreeWalker.Visitor {
+        private final long filesMax;
         private long bytes;
         private long files;
+
+        Counter(long filesMax) {
+            this.filesMax = filesMax;
+        }
 
         @Override
         public void visit(TreeWalker.Location location, FileStatus status) throws IOException {
             bytes += share(status);
             files++;
-            if (status.isDirectory()) {
+            if (status.isDirectory() && files <= filesMax) {
                 TreeWalker.visitChildren(location, this);
             }
         }

@@ -129,14 +129,15 @@ final class ActivityStack {
                         .equals(sources(service));
     }
 
-    /** Returns the command that deploys the next version. */
+    /** Returns the command that deploys the next version. Most plain ones come from skep compose up. */
     Command.Builder deployment(boolean safe, boolean broken) {
         String image = "app:" + version++ + (broken ? SafeUpdateSimulation.BROKEN : "");
         Command.Builder command = surveyed();
         StartStackUpdate.Builder start = command.getChangeStackUpdateBuilder()
                 .setStack(NAME)
                 .getStartBuilder()
-                .setPlain(!safe);
+                .setPlain(!safe)
+                .setCopyIfCheap(!safe && version % 3 != 0);
         start.getTimeoutBuilder().setSeconds(TIMEOUT_SECONDS);
         services().forEach(service -> start.addServices(spec(service, image)));
         return command;

@@ -330,6 +330,7 @@ public final class AgentCore {
                     .clearRecoveringTasks()
                     .clearUnconfirmedTasks()
                     .clearDevices()
+                    .clearComposeProjects()
                     .clearBackendFailures()
                     .build();
         }

@@ -161,7 +161,7 @@ final class RunningNode implements AutoCloseable {
         agent = started;
         stopReporting = settings.conditions().listen((_, _) -> started.refreshDescription());
         if (settings.executor() != null) {
-            settings.executor().setDeviceListener(started::refreshDescription);
+            settings.executor().setDescriptionListener(started::refreshDescription);
         }
         role.watchCredentials();
         if (settings.lanNames() != null) {
@@ -364,6 +364,7 @@ final class RunningNode implements AutoCloseable {
                                 .map(Subnet::text)
                                 .toList())
                 .setDevices(executor == null ? NodeDevices.getDefaultInstance() : executor.devices())
+                .addAllComposeProjects(executor == null ? List.of() : executor.composeProjects())
                 .setStartMillis((int) settings.startTime().toMillis())
                 .setAnswersNames(settings.lanNames() != null)
                 .setLanDomain(

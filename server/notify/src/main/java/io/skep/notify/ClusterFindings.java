@@ -11,6 +11,7 @@ import io.skep.backup.run.BackupStatus;
 import io.skep.common.NodeCondition;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
+import io.skep.control.explain.ComposeProjectFindings;
 import io.skep.control.explain.DataFindings;
 import io.skep.control.explain.FindingSubjects;
 import io.skep.control.explain.FloatingAddressStatus;
@@ -54,6 +55,7 @@ public final class ClusterFindings {
         findings.addAll(failingChannels(visible));
         if (administrator) {
             findings.addAll(RebootFindings.of(state));
+            findings.addAll(ComposeProjectFindings.of(state));
         }
         return findings;
     }

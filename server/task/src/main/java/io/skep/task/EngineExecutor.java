@@ -74,6 +74,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final TaskImages images;
     private final Supplier<List<String>> volumeDrivers;
     private final DeviceMonitor devices;
+    private final ComposeContainers composeContainers;
     private final Consumer<ImagePeers> peers;
     private final Supplier<TaskNode> node;
     private final TaskFiles files;
@@ -171,6 +172,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.images = images;
         this.volumeDrivers = volumeDrivers;
         this.devices = devices;
+        this.composeContainers = new ComposeContainers(containers);
         this.peers = peers;
         this.node = node;
         this.files = new TaskFiles(filesDirectory);
@@ -184,6 +186,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     }
 
     private void onEvent(EngineEvent event) {
+        composeContainers.onEvent(event);
         starts.forEach(Semaphore::release);
         watchers.getOrDefault(event.id(), List.of()).forEach(Runnable::run);
     }
@@ -223,7 +226,13 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     }
 
     @Override
-    public void setDeviceListener(Runnable listener) {
+    public List<String> composeProjects() {
+        return composeContainers.projects();
+    }
+
+    @Override
+    public void setDescriptionListener(Runnable listener) {
+        composeContainers.setListener(listener);
         devices.setListener(listener);
     }
 

@@ -282,6 +282,10 @@ public enum FindingCode {
     DATA_SECOND_COPY(Category.DATA),
     /** No service uses a volume or host path. */
     DATA_UNUSED(Category.DATA),
+    /** Docker Compose runs a project on a node, outside any stack. */
+    COMPOSE_PROJECT_UNMANAGED(Category.DATA),
+    /** Docker Compose runs a project beside the stack of that name. */
+    COMPOSE_PROJECT_DUPLICATE(Category.DATA),
     /** A file system that a task writes to has no space or no inodes left. */
     MOUNT_FULL(Category.DATA),
     /** A file system that a task writes to has turned read-only. */

@@ -31,8 +31,16 @@ public interface TaskExecutor {
         return NodeDevices.getDefaultInstance();
     }
 
-    /** Sets the one listener that is called, on any thread, when {@link #devices} has changed. */
-    default void setDeviceListener(Runnable listener) {}
+    /** Returns the projects that Docker Compose runs here as standalone containers. */
+    default List<String> composeProjects() {
+        return List.of();
+    }
+
+    /**
+     * Sets the one listener that is called, on any thread, when {@link #devices} or {@link #composeProjects} has
+     * changed.
+     */
+    default void setDescriptionListener(Runnable listener) {}
 
     /** Sets the one listener that is called, on any thread and every few seconds, while the runtime does not work. */
     default void setOutageListener(Consumer<RuntimeOutage> listener) {}

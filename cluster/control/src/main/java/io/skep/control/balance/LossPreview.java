@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keepsQuorum whether enough managers would be left to replace its tasks
  * @param keepsAddress whether a manager would be left to hold the floating address, which needs no quorum
- * @param services those with tasks or standby replicas on the node, the worst outcome first
+ * @param services those with tasks or standby replicas on the node, and its Compose projects, the worst outcome first
  */
 public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<ServiceOutcome> services) {
     /** The worst first. */
@@ -73,6 +73,13 @@ public record LossPreview(boolean keepsQuorum, boolean keepsAddress, List<Servic
                 VolumeRecords.activeTasks(state, volume.getName())
                         .forEach(task -> outcomes.add(withoutStandby(task, volume, quorum)));
             }
+        }
+        for (String project : node.getDescription().getComposeProjectsList()) {
+            outcomes.add(new ServiceOutcome(
+                    project,
+                    Outcome.WAITS,
+                    "Docker Compose runs this project only on this node",
+                    "make it a stack with skep compose"));
         }
         Set<String> listed = new HashSet<>();
         outcomes.sort(Comparator.comparing(ServiceOutcome::outcome).thenComparing(ServiceOutcome::service));

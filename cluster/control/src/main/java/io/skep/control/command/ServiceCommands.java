@@ -78,6 +78,7 @@ final class ServiceCommands {
                     .setJobIteration(Version.getDefaultInstance())
                     .setLastExecution(ProtoTimes.timestamp(now)));
         }
+        ComposeProjectRule.check(state, service.build());
         return CommandResults.of(transaction.put(Kind.SERVICE, withLabelsApplied(state, null, service.build())));
     }
 

@@ -44,6 +44,9 @@ final class ServiceStateCommands {
         if (changed.equals(service)) {
             return CommandResults.of(service);
         }
+        if (service.getStopped() && !changed.getStopped()) {
+            ComposeProjectRule.check(transaction.state(), changed);
+        }
         if (service.getDown() && !changed.getDown()) {
             ServiceCommands.checkClaims(transaction.state(), changed);
         }

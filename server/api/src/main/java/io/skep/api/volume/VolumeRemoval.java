@@ -6,6 +6,7 @@ import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.volume.RemovedData;
+import io.skep.common.ShellWords;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.TaskStates;
@@ -126,6 +127,35 @@ final class VolumeRemoval {
         }
         execute(UpdateVolume.newBuilder().setRemove(UpdateVolume.Remove.getDefaultInstance()));
         awaitReplicasDeleted();
+        removeNamesakes(holders);
+    }
+
+    /**
+     * Deletes the empty volumes of this name that standalone containers have created on other nodes, and warns of any
+     * that stays. The next deployment would take it for the data.
+     */
+    private void removeNamesakes(List<Node> holders) throws InterruptedException {
+        List<Node> others = state.nodes().values().stream()
+                .filter(node -> !holders.contains(node))
+                .toList();
+        for (NodeVolumes.Inventory inventory : nodes.list(others, List.of(name)).values()) {
+            if (!inventory.volumes().containsKey(name)) {
+                continue;
+            }
+            String reason = "it is not empty";
+            if (!inventory.hasData(name)) {
+                try {
+                    nodes.remove(inventory.node(), name);
+                    continue;
+                } catch (IOException e) {
+                    reason = String.valueOf(e.getMessage());
+                }
+            }
+            String node = DisplayFormat.name(inventory.node());
+            warnings.add("node " + node + " keeps another volume named " + name + " (" + reason
+                    + "); the next deployment uses it, unless you run: skep volume rm " + ShellWords.quote(name)
+                    + " --node " + ShellWords.quote(node));
+        }
     }
 
     /** The nodes delete replicas on the leader's order, which also reaches one that returns later. */

@@ -1,0 +1,132 @@
+package io.skep.e2e.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.Shell;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** An owner types {@code docker run} or {@code docker compose} on a node, with the names of a stack's data. */
+@Tag("privileged")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class StandaloneContainersTest {
+    private static final Path COMPOSE =
+            Path.of(System.getProperty("skep.newer.docker", "")).resolveSibling("docker-compose/bin/docker-compose");
+
+    private Lab lab;
+    private LabHost manager;
+    private LabHost worker;
+
+    @BeforeAll
+    void start() {
+        lab = new Lab("salone");
+        manager = lab.add(1);
+        worker = lab.add(2);
+        Path image = lab.image();
+        lab.hosts().parallelStream().forEach(host -> {
+            host.startWithContainers(List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"));
+            host.load(image);
+        });
+        LabSwarm swarm = new LabSwarm(lab);
+        swarm.init(manager);
+        swarm.join(worker, "worker");
+    }
+
+    @AfterAll
+    void stop() {
+        lab.close();
+    }
+
+    @Test
+    void anEmptyVolumeOnAnotherNodeNeverBecomesTheOwner() throws IOException {
+        String file = project("notes", "placement: {constraints: [node.role==worker]}");
+        deploy(file).expect();
+        assertThat(manager.docker("run", "--rm", "-v", "notes_data:/from", "bb:1", "true")
+                        .err())
+                .contains("skep volume export notes_data DIR");
+        Path copy = lab.state().resolve("copy");
+        manager.skep("volume", "export", "notes_data", copy.toString()).expect();
+        assertThat(copy.resolve("starts")).hasContent("start");
+
+        manager.skep("stack", "rm", "notes").expect();
+        manager.skep("volume", "rm", "notes_data").expect();
+        assertThat(manager.docker("volume", "ls", "-q").lines()).doesNotContain("notes_data");
+        deploy(file).expect();
+
+        manager.docker("run", "--rm", "-v", "notes_data:/to", "bb:1", "touch", "/to/file")
+                .expect();
+        manager.skep("stack", "rm", "notes").expect();
+        assertThat(manager.skep("volume", "rm", "notes_data").err())
+                .contains("it is not empty", "skep volume rm notes_data --node " + manager.name());
+        manager.skep("volume", "rm", "notes_data", "--node", manager.name()).expect();
+    }
+
+    @Test
+    void aProjectOfDockerComposeIsReportedAndGetsNoSecondWriter() throws IOException {
+        assumeTrue(Files.isExecutable(COMPOSE), "Compose is not installed");
+        String file = project("shop", "replicas: 1");
+        compose(file, "up", "-d");
+        Await.untilContains(() -> manager.skep("status").out(), "Docker Compose runs project shop, which");
+        assertThat(manager.skep("node", "preview-loss", worker.name()).out()).contains("shop", "Docker Compose");
+        assertThat(deploy(file).expectFailure()).contains("two writers", "docker compose -p shop down");
+
+        compose(file, "down");
+        Await.untilMatches(
+                "the notice ends",
+                LabSwarm.SOON,
+                () -> manager.skep("status").out(),
+                text -> !text.contains("Docker Compose"));
+        deploy(file).expect();
+        assertThat(manager.skep("exec", "shop_app", "cat", "/data/starts").lines())
+                .hasSize(2);
+
+        compose(file, "up", "-d");
+        Await.untilContains(() -> manager.skep("status").out(), "beside the stack of that name");
+        manager.skep("stop", "shop_app").expect();
+        assertThat(manager.skep("start", "shop_app").expectFailure()).contains("two writers");
+    }
+
+    private String project(String name, String deploy) throws IOException {
+        return Files.writeString(lab.state().resolve(name + ".yaml"), """
+                name: %s
+                services:
+                  app:
+                    image: bb:1
+                    command: sh -c 'echo start >>/data/starts; exec sleep 1000'
+                    stop_signal: SIGKILL
+                    network_mode: host
+                    volumes: ["data:/data"]
+                    deploy: {update_config: {monitor: 1s}, %s}
+                volumes:
+                  data:
+                """.formatted(name, deploy))
+                .toString();
+    }
+
+    private Shell.Result deploy(String file) {
+        return manager.skep("stack", "deploy", "-c", file);
+    }
+
+    private void compose(String file, String... arguments) {
+        Shell.run(
+                        Shell.COMMAND_TIMEOUT,
+                        Map.of("DOCKER_HOST", worker.socket()),
+                        Stream.concat(Stream.of(COMPOSE.toString(), "-f", file), Stream.of(arguments))
+                                .toList())
+                .expect();
+    }
+}

@@ -39,6 +39,7 @@ public final class JudgedTasks {
                 .limit(1)
                 .anyMatch(update -> !update.hasFinishedAt()
                         || !ProtoTimes.instant(update.getFinishedAt()).isBefore(created)
+                        || update.getUnjudgedCount() > 0
                         || update.getPhase() == StackUpdate.Phase.FAILED
                         || update.getPhase() == StackUpdate.Phase.SUPERSEDED);
     }

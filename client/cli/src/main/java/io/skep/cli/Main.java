@@ -31,6 +31,7 @@ import io.skep.cli.ps.PsCommand;
 import io.skep.cli.registry.RegistryCommand;
 import io.skep.cli.secret.SecretCommand;
 import io.skep.cli.service.LifecycleCommand;
+import io.skep.cli.service.ProjectOptions;
 import io.skep.cli.service.ServiceCommand;
 import io.skep.cli.stack.StackCommand;
 import io.skep.cli.status.StatusCommand;
@@ -174,7 +175,7 @@ public final class Main implements Runnable {
         all.put("stack", () -> StackCommand.commandLine(terminal));
         all.put("update", () -> ImageUpdateCommand.commandLine(terminal));
         all.put("volume", () -> VolumeCommand.commandLine(terminal));
-        all.put("why", () -> new CommandLine(new WhyCommand(terminal)));
+        all.put("why", () -> new CommandLine(new WhyCommand(terminal, ProjectOptions::reference)));
         all.put("dashboard", () -> DashboardCommand.commandLine(terminal, System.in));
         all.put("up", () -> ofScript("Start a local multi-node cluster on this host.", "sudo skep up"));
         all.put("down", () -> ofScript("Remove the local cluster and all its data.", "sudo skep down"));

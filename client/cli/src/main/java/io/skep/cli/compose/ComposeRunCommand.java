@@ -9,12 +9,14 @@ import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.ComposeDeployer;
+import io.skep.compose.deploy.DataCopy;
 import io.skep.compose.deploy.PlannedObjects;
 import io.skep.compose.deploy.PullPolicy;
 import io.skep.compose.deploy.RunSpec;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.StackBuilds;
 import io.skep.compose.deploy.StackChange;
+import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeNode;
@@ -150,8 +152,10 @@ final class ComposeRunCommand extends ComposeVerb {
         ProjectDeployment deployment = deployment(session, List.of(key));
         deployment.dependencies(false);
         deployment.removeOrphans(removeOrphans);
+        // The notes of a first deployment say where the command's data goes.
+        boolean isNew = session.resolver().findInProject(key) == null;
         StackPlan plan =
-                session.report(false, diagnostics -> deployment.plan(deployment.model(diagnostics), diagnostics));
+                session.report(isNew, diagnostics -> deployment.plan(deployment.model(diagnostics), diagnostics));
         StackPlan.ServiceStep step = plan.services().getFirst();
         if (session.api().features().level() < RunOptions.VARIANT_LEVEL) {
             requireDeployedSpec(plan);
@@ -236,6 +240,18 @@ final class ComposeRunCommand extends ComposeVerb {
         PlannedObjects objects = PlannedObjects.prepare(session.api(), plan, session::progress);
         objects.store();
         RunSpec spec = new RunSpec(new JsonView(objects.spec(step)));
+        if (!spec.image().equals(new RunSpec(deployed(session, step).service().at("Spec")).image())) {
+            new DataCopy(session.api(), session::progress)
+                    .before(
+                            plan.name(),
+                            spec.image(),
+                            new StackDeployer.Waiting(
+                                    false,
+                                    false,
+                                    StackDeployer.TIMEOUT_DEFAULT,
+                                    session.terminal().clock(),
+                                    session::progress));
+        }
         return spec;
     }
 

@@ -9,6 +9,7 @@ import io.skep.cli.engine.JsonFields;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.RunSpec;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.CommandWords;
@@ -107,7 +108,7 @@ public final class RunOptions {
             if (task.ended.isDone()) {
                 return exitCode(ProcessSession.await(task.ended), notices);
             }
-            noteReadOnly(
+            noteMounts(
                     api,
                     task.prepared.join(),
                     new RunSpec(variant == null ? target.service().at("Spec") : variant.spec()),
@@ -117,8 +118,18 @@ public final class RunOptions {
         }
     }
 
-    private static void noteReadOnly(ApiClient api, String container, RunSpec wanted, Consumer<String> notices)
+    /** Names the mounts in which a write does not have the effect that it has with Compose. */
+    private static void noteMounts(ApiClient api, String container, RunSpec wanted, Consumer<String> notices)
             throws IOException {
+        for (JsonView mount : wanted.mounts()) {
+            if (!mount.flag("ReadOnly")
+                    && mount.text("Source").isEmpty()
+                    && mount.has("VolumeOptions", "Labels", SkepLabel.FILES.key())) {
+                notices.accept(
+                        mount.text("Target")
+                                + " is this container's own copy of the project's files; what the command writes there is not kept");
+            }
+        }
         List<String> writable = wanted.mounts().stream()
                 .filter(mount -> !mount.flag("ReadOnly"))
                 .map(mount -> MountLabels.normalized(mount.text("Target")))

@@ -13,6 +13,8 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
 import io.skep.dashboard.UserErrorText;
+import io.skep.http.ApiClient;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -37,6 +39,7 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 public final class WhyCommand implements Callable<Integer> {
     private final CommandContext terminal;
+    private final Names resolver;
 
     @Mixin
     private FormatOption format = new FormatOption();
@@ -54,13 +57,21 @@ public final class WhyCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NAME", description = "Name or ID of a service, task (such as web.2) or node")
     private String name = "";
 
-    public WhyCommand(CommandContext terminal) {
+    /** Resolves the names that only the client knows, such as those of the project's services. */
+    @FunctionalInterface
+    public interface Names {
+        @Nullable
+        String reference(CommandContext terminal, ApiClient api, String name) throws IOException;
+    }
+
+    public WhyCommand(CommandContext terminal, Names resolver) {
+        this.resolver = resolver;
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() throws IOException {
-        JsonView response = daemon.api().json(StatusRoutes.WHY.at(name).withQuery(new Explanation.Query(type)));
+        JsonView response = explain(daemon.api());
         Explanation explanation = StatusRoutes.WHY.response().read(response);
         JsonView failures = FailureLogs.fetch(explanation, daemon.api());
         if (format.isJson()) {
@@ -72,6 +83,20 @@ public final class WhyCommand implements Callable<Integer> {
             FailureLogs.print(LogRoutes.FAILURES.response().read(failures), terminal.out());
         }
         return CommandLine.ExitCode.OK;
+    }
+
+    private JsonView explain(ApiClient api) throws IOException {
+        Explanation.Query query = new Explanation.Query(type);
+        try {
+            return api.json(StatusRoutes.WHY.at(name).withQuery(query));
+        } catch (ApiStatusException e) {
+            String reference =
+                    e.status() == 404 && !type.equals("node") ? resolver.reference(terminal, api, name) : null;
+            if (reference == null) {
+                throw e;
+            }
+            return api.json(StatusRoutes.WHY.at(reference).withQuery(query));
+        }
     }
 
     public static void print(Explanation response, PrintWriter out) {

@@ -93,6 +93,11 @@ class ComposeRunTest {
         assertThat(deployed.err()).contains("files differ from the deployed shop_web");
         assertThat(manager.docker("service", "ps", "-q", "shop_web", "shop_db").expect())
                 .isEqualTo(tasks);
+        sh("echo old >motd").expect();
+        compose("up", "--wait").expect();
+        assertThat(manager.docker("exec", "shop_web.1", "cat", "/run/secrets/token")
+                        .expect())
+                .isEqualTo("new");
     }
 
     @Test

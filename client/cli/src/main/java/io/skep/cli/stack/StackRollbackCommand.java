@@ -58,7 +58,7 @@ final class StackRollbackCommand implements Callable<Integer> {
     @Option(
             names = "--data",
             description = "Also return the volumes to how deployment N left them, or without --to, to before the last"
-                    + " safe update; later writes are set aside")
+                    + " safe update or upgrade by skep compose; later writes are set aside")
     private boolean data;
 
     @Option(

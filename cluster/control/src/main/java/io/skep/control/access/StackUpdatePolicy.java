@@ -96,6 +96,10 @@ public final class StackUpdatePolicy {
         }
         if (!seesStack) {
             shown.clearUnhealthyBefore().clearListeners().clearUnrestoredPaths().clearNeighbourIds();
+            if (update.getVolumesCount() + update.getUncopiedCount() > 0) {
+                // A live copy names the data of all services.
+                shown.clearNotes().clearVolumes().clearUncopied().clearNodes();
+            }
         }
         shown.getRequestBuilder().clearServices();
         shown.getNodesBuilderList().forEach(NodeWork.Builder::clearImages);

@@ -13,6 +13,7 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
+import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
@@ -27,6 +28,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,9 +128,8 @@ final class LiveCopyPlan {
     /** Once a one-off task has run the new image, the present data may no longer suit the present specs. */
     private boolean reusesCopy() {
         StackUpdate earlier = history.last(KeptCopies::exists)
-                .filter(last -> LiveCopies.isForRun(last)
-                        && newImages().contains(last.getRequest().getCopyBeforeImage())
-                        && KeptCopies.isRestorable(state, last))
+                .filter(last ->
+                        imagesOfRun(last).anyMatch(newImages()::contains) && KeptCopies.isRestorable(state, last))
                 .orElse(null);
         if (earlier == null) {
             return false;
@@ -138,6 +139,16 @@ final class LiveCopyPlan {
         return ProtoTimes.instant(earlier.getFinishedAt())
                 .plus(RUN_COPY_SERVES_FOR)
                 .isAfter(now);
+    }
+
+    /** The first run of a service, such as a migration in a profile, deploys it in the state down. */
+    private Stream<String> imagesOfRun(StackUpdate earlier) {
+        return LiveCopies.isForRun(earlier)
+                ? Stream.of(earlier.getRequest().getCopyBeforeImage())
+                : earlier.getAppliedList().stream()
+                        .filter(name -> earlier.getRequest().getStatesMap().get(name) == ChangeServiceState.Action.DOWN)
+                        .flatMap(name -> Stream.ofNullable(state.services().byName(name)))
+                        .map(service -> image(service.getSpec()));
     }
 
     private @Nullable String obstacle(VolumeRecord volume, Activities activities) {

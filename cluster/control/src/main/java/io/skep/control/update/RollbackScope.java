@@ -46,7 +46,7 @@ final class RollbackScope {
         Map<String, Service> previous = UpdateRecords.byName(update.getPreviousList());
         for (StackUpdate earlier :
                 StackUpdates.history(state, update.getStack()).reversed()) {
-            if (StackUpdates.isEdit(earlier)) {
+            if (StackUpdates.isEdit(earlier) || !earlier.hasFinishedAt()) {
                 continue;
             }
             if (update.getFirst()

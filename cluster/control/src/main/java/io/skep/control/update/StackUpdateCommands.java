@@ -211,7 +211,7 @@ public final class StackUpdateCommands {
                     Code.FAILED_PRECONDITION, StackUpdates.title(stack) + " has no safe update in progress");
         } else if (force) {
             UpdateRecords.finish(transaction, now, update.toBuilder().setCancelled(true), Phase.ABANDONED);
-        } else if (update.getFirst()) {
+        } else if (update.getFirst() && update.getAppliedCount() > 0) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
                     StackUpdates.title(stack) + " has no previous deploy: its first one is still in progress");

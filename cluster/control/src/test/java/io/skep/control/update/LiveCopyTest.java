@@ -228,6 +228,16 @@ final class LiveCopyTest {
     }
 
     @Test
+    void soDoesTheCopyBeforeTheFirstRunOfAService() {
+        submit(compose().addServices(spec("migrate", "app:2")).putStates("shop_migrate", Action.DOWN));
+        reach(Phase.SUCCEEDED);
+        String id = update().getId();
+        up("app:2");
+        reach(Phase.SUCCEEDED);
+        assertDataReturnsTo(id, "app:1");
+    }
+
+    @Test
     void aRestartDoesNotEndTheVerdict() {
         submit(StartStackUpdate.newBuilder().setPlain(true).setKeepFailed(true).addServices(spec("web", BROKEN)));
         reach(Phase.STARTING);

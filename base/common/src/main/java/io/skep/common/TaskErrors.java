@@ -13,5 +13,8 @@ public final class TaskErrors {
 
     public static final String OUT_OF_MEMORY = "out of memory: the kernel killed a process of the container";
 
+    /** Begins the error of a container that has started and then exited, also on a Docker Engine. */
+    public static final String EXIT_PREFIX = "task: ";
+
     private TaskErrors() {}
 }

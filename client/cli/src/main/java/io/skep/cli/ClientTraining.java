@@ -21,7 +21,7 @@ final class ClientTraining {
     private static final String COMPOSE_FILE = """
             name: shop
             services:
-              web:
+              app:
                 image: nginx:${VERSION:-1}
                 ports: ["80:80"]
                 environment: {MODE: production}
@@ -36,7 +36,12 @@ final class ClientTraining {
     public static void main(String[] arguments)
             throws IOException, CredentialException, GeneralSecurityException, InterruptedException {
         ClientStartup.configure("status");
-        Path directory = Path.of(arguments[0]);
+        train(Path.of(arguments[0]));
+        // The help loads the classes of all subcommands. The entry point and the exit load classes too.
+        Main.main(new String[] {"--help"});
+    }
+
+    static void train(Path directory) throws IOException, CredentialException, GeneralSecurityException {
         Path certificates = directory.resolve("certs");
         Map<String, String> plain = Map.of("DOCKER_CONFIG", directory.toString());
         Map<String, String> tls =
@@ -57,9 +62,8 @@ final class ClientTraining {
             run(tls, "--host", remote.host(), "exec", "-p", "shop", "-T", "--interactive=false", "web", "true");
             run(plain, "--host", local.host(), "stack", "ls");
             run(plain, "stack", "config", "-c", compose.toString(), "shop");
+            run(plain, "--host", local.host(), "compose", "-f", compose.toString(), "up", "--wait", "--wait-timeout=5");
         }
-        // The help loads the classes of all subcommands. The entry point and the exit load classes too.
-        Main.main(new String[] {"--help"});
     }
 
     private static void run(Map<String, String> environment, String... arguments) throws IOException {

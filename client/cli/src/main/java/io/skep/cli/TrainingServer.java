@@ -2,7 +2,10 @@ package io.skep.cli;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.log.LogRoutes;
+import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
@@ -22,6 +25,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -42,7 +46,19 @@ record TrainingServer(String host, Closeable listener) implements Closeable {
              "Notices": [{"Message": "text"}]}""";
 
     private static final String SERVICES = """
-            [{"ID": "s", "Spec": {"Name": "web"}}]""";
+            [{"ID": "s", "Spec": {"Name": "web"}}, {"ID": "a", "Spec": {"Name": "shop_app", "Mode": {"Replicated": {}},
+             "Labels": {"com.docker.stack.image": "nginx:1"}, "TaskTemplate": {"ContainerSpec": {"Image": "nginx:1"}}}}]""";
+    private static final String DEPLOYMENT = """
+            {"ID": "d", "Stack": "shop", "Plain": true, "Phase": "starting", "StartedAt": "2026-01-01T00:00:00.1Z",
+             "Services": ["shop_app"], "Applied": ["shop_app"]}""";
+    private static final String PROGRESS = """
+            {"Services": [{"Name": "shop_app", "Started": true, "Ready": true}]}""";
+    private static final Map<String, String> FOR_DEPLOYMENT = Map.of(
+            ClusterRoutes.FEATURES.pattern(), "{\"Level\": 7}",
+            StackRoutes.CHECK.pattern(), "{\"Services\": [{\"Changed\": true}]}",
+            DeploymentRoutes.START.at("shop").path(), DEPLOYMENT,
+            DeploymentRoutes.INSPECT.at("d").path(), DEPLOYMENT,
+            DeploymentRoutes.PROGRESS.at("shop").path(), PROGRESS);
     private static final String TASKS = """
             [{"ID": "t", "Slot": 1, "NodeID": "n", "DesiredState": "running", "CreatedAt": "2026-01-01T00:00:00.1Z",
               "Status": {"State": "running", "ContainerStatus": {"ContainerID": "c"}}}]""";
@@ -138,7 +154,7 @@ record TrainingServer(String host, Closeable listener) implements Closeable {
             case "/tasks" -> TASKS;
             case "/containers/c/exec", "/exec/e/json" -> EXEC;
             case String _ when path.equals(LogRoutes.SEARCH.at("service:web").path()) -> LOGS;
-            default -> "[]";
+            default -> FOR_DEPLOYMENT.getOrDefault(path, "[]");
         };
     }
 

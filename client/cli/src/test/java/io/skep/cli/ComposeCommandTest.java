@@ -84,6 +84,7 @@ class ComposeCommandTest {
             pause web                         | did you mean "skep compose stop"?
             --all-resources config            | --all-resources
             up --watch                        | --watch
+            up -d --exit-code-from web        | apply in the foreground
             up -d wbe                         | no such service: wbe
             up -d --scale wbe=2               | no such service: wbe
             up -d --build --no-build          | --build and --no-build exclude each other

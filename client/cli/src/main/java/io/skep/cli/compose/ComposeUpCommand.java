@@ -1,6 +1,9 @@
 package io.skep.cli.compose;
 
+import io.skep.compose.deploy.ServiceSelection;
+import io.skep.compose.deploy.StackBuilds;
 import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +22,9 @@ import picocli.CommandLine.Option;
 final class ComposeUpCommand extends ComposeVerb {
     @Mixin
     private CreationOptions options = new CreationOptions();
+
+    @Mixin
+    private AttachOptions attach = new AttachOptions();
 
     @Option(
             names = {"-d", "--detach"},
@@ -51,6 +57,11 @@ final class ComposeUpCommand extends ComposeVerb {
     @Option(names = "--safe", description = "Update as skep stack deploy --safe does, and exit with the verdict")
     private boolean safe;
 
+    @Option(
+            names = {"-V", "--renew-anon-volumes"},
+            description = "Replace the containers, and delete their anonymous volumes")
+    private boolean renewsVolumes;
+
     @Option(names = "--no-start", description = "Start nothing, as skep compose create")
     private boolean noStart;
 
@@ -68,18 +79,46 @@ final class ComposeUpCommand extends ComposeVerb {
             throw new IOException("invalid --wait-timeout " + waitSeconds + ": expected 0 or more seconds");
         }
         CreationOptions.reject(safe && noStart, "--safe and --no-start");
-        ProjectDeployment deployment = options.deployment(session, false, recreatesDependencies);
+        attach.check(detach || wait || safe);
+        CreationOptions.reject(safe && renewsVolumes, "--safe and --renew-anon-volumes");
+        boolean attached = !detach && !wait && !safe && !noStart && !session.dryRun();
+        if (attached) {
+            session.daemon().surviveInterrupts();
+        }
+        ProjectDeployment deployment = options.deployment(session, renewsVolumes, recreatesDependencies);
         deployment.dependencies(!noDependencies);
         deployment.quietBuild(quietBuild);
         deployment.timeouts(waitSeconds == 0 ? null : Duration.ofSeconds(waitSeconds), stopSeconds);
-        StackPlan plan = deployment.plan();
-        if (noStart) {
+        StackModel stack = session.report(true, deployment::model);
+        attach.checkServices(stack);
+        StackPlan plan = session.report(true, diagnostics -> deployment.plan(stack, diagnostics));
+        if (renewsVolumes) {
+            plan = renewVolumes(session, deployment, stack, plan);
+        }
+        if (attached) {
+            return new AttachedUp(session, attach, stack, options.services(), stopSeconds)
+                    .run(deployment.starter(plan), deployment.exited(plan));
+        } else if (noStart) {
             deployment.create(plan);
         } else if (safe) {
             deployment.upSafely(plan);
         } else {
-            deployment.up(plan, wait || !detach);
+            deployment.up(plan, wait);
         }
         return 0;
+    }
+
+    /** Deploys first, so that nothing stops before the images are there. Returns what is left of the plan. */
+    private static StackPlan renewVolumes(
+            ComposeSession session, ProjectDeployment deployment, StackModel stack, StackPlan plan)
+            throws IOException, InterruptedException {
+        deployment.create(plan);
+        SelectedServices renewed = SelectedServices.of(
+                session, deployment.forced(stack).map(ServiceSelection::key).toList());
+        new ProjectLifecycle(session, null).takeDown(renewed.created());
+        new ProjectVolumeRemoval(session, renewed).deleteAnonymous();
+        deployment.build(StackBuilds.When.NEVER);
+        deployment.recreate(ProjectDeployment.Recreate.NONE);
+        return session.dryRun() ? plan : deployment.plan();
     }
 }

@@ -2,6 +2,8 @@ package io.skep.cli.compose;
 
 import io.skep.apitypes.service.RunState;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.service.TaskProgress;
+import io.skep.cli.service.TaskWaitOptions;
 import io.skep.compose.deploy.CommandSites;
 import io.skep.compose.deploy.ComposeAdjustments;
 import io.skep.compose.deploy.ComposeDeployer;
@@ -34,6 +36,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -158,10 +161,12 @@ final class ProjectDeployment {
         }
         return adjustments.recreating(
                 buildAndPlan(wanted, prune, diagnostics),
-                stack.services().stream()
-                        .filter(this::isForced)
-                        .map(StackModel.Service::name)
-                        .toList());
+                forced(stack).map(StackModel.Service::name).toList());
+    }
+
+    /** Returns the services that get new containers even if they have not changed. */
+    Stream<StackModel.Service> forced(StackModel stack) {
+        return stack.services().stream().filter(this::isForced);
     }
 
     private boolean isForced(StackModel.Service service) {
@@ -223,18 +228,25 @@ final class ProjectDeployment {
         return adjustments.exited(plan);
     }
 
-    /** Carries out a plan without starting a container. Returns the services that are stopped afterwards. */
-    List<String> create(StackPlan plan) throws IOException, InterruptedException {
+    /** Carries out a plan without starting a container. */
+    void create(StackPlan plan) throws IOException, InterruptedException {
         StackPlan created = plan.withStates(adjustments::created);
         if (session.dryRun()) {
             describe(created, List.of());
-            return List.of();
+            return;
         }
         deployer(created).submit(List.of());
-        return created.services().stream()
-                .filter(step -> step.state() == RunState.STOPPED)
+        List<String> replaced = created.services().stream()
+                .filter(step -> step.currentState() == RunState.RUNNING && step.state() == RunState.STOPPED)
                 .map(ServiceStep::name)
                 .toList();
+        new TaskWaitOptions(0)
+                .await(
+                        session.terminal(),
+                        session::progress,
+                        replaced,
+                        "stopping",
+                        name -> TaskProgress.ofStop(session.api(), name));
     }
 
     /** Carries out a plan with the states that it has, and waits for the services that run. */

@@ -51,7 +51,7 @@ public final class ComposeDeployer {
             Consumer<String> progress)
             throws IOException {
         this.api = api;
-        this.deployer = new StackDeployer(api, legacy, progress);
+        this.deployer = new StackDeployer(api, legacy, this::report);
         this.plan = plan;
         this.timeout = timeout;
         this.progress = progress;
@@ -73,6 +73,14 @@ public final class ComposeDeployer {
     /** The lines about the whole stack are those before its services change. */
     private void status(String line) {
         if (!hidesDownloads || !line.startsWith(plan.name() + ": ")) {
+            report(line);
+        }
+    }
+
+    /** Leaves out the advice to start a service that the plan stops on purpose. */
+    private void report(String line) {
+        if (plan.services().stream()
+                .noneMatch(step -> step.state() != RunState.RUNNING && line.endsWith("skep start " + step.name()))) {
             progress.accept(line);
         }
     }

@@ -4,6 +4,7 @@ import io.skep.apitypes.finding.WaitingReason;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
 import io.skep.common.JsonView;
+import io.skep.common.TaskErrors;
 import io.skep.http.ApiRequest;
 import io.skep.http.PollLoop;
 import java.io.IOException;
@@ -30,6 +31,8 @@ public final class StartWatch {
 
     /** Compose first looks after this time, and so notices a container that exits at once. */
     private static final Duration RUNNING_MIN = Duration.ofMillis(500);
+
+    private static final Set<Long> NOT_EXECUTABLE = Set.of(126L, 127L);
 
     private final StackApi api;
     private final String stack;
@@ -72,7 +75,7 @@ public final class StartWatch {
                     ? List.of()
                     : outage.attempt(() -> waiter.pollAll(open)).orElse(List.of());
             for (ServiceState state : states) {
-                if (healthy.contains(state.name()) ? isHealthy(state) : state.started()) {
+                if (hasLaunched(state) && (healthy.contains(state.name()) ? isHealthy(state) : state.started())) {
                     open.remove(state.name());
                 }
             }
@@ -88,6 +91,22 @@ public final class StartWatch {
             checkLimits(open, healthy, outage);
             return Optional.empty();
         });
+    }
+
+    /** Returns false while the last task has failed without running. Fails if its program cannot be executed. */
+    private boolean hasLaunched(ServiceState state) throws IOException {
+        if (state.ready() || state.failedTask().isEmpty()) {
+            return true;
+        }
+        JsonView status = api.find("/tasks/" + state.failedTask()).at("Status");
+        String error = status.text("Err");
+        if (!status.text("State").equals("failed") || error.startsWith(TaskErrors.EXIT_PREFIX)) {
+            return true;
+        }
+        if (NOT_EXECUTABLE.contains(status.number("ContainerStatus", "ExitCode"))) {
+            throw new IOException("failed to start service " + state.name() + ": " + error);
+        }
+        return false;
     }
 
     private boolean isHealthy(ServiceState state) {

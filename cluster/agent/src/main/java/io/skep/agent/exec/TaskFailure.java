@@ -2,6 +2,7 @@ package io.skep.agent.exec;
 
 import io.skep.apitypes.finding.TaskEnd;
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.common.TaskErrors;
 
 /** The failure of a task operation. The message is shown to users. */
 public final class TaskFailure extends Exception {
@@ -64,8 +65,9 @@ public final class TaskFailure extends Exception {
     public static TaskFailure exited(int exitCode, String reason, TaskEnd end) {
         return new TaskFailure(
                 exitCode == 0 && !reason.isEmpty()
-                        ? "task: " + reason
-                        : "task: non-zero exit (" + exitCode + ")" + (reason.isEmpty() ? "" : ": " + reason),
+                        ? TaskErrors.EXIT_PREFIX + reason
+                        : TaskErrors.EXIT_PREFIX + "non-zero exit (" + exitCode + ")"
+                                + (reason.isEmpty() ? "" : ": " + reason),
                 Kind.FATAL,
                 end);
     }

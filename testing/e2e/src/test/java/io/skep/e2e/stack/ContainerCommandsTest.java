@@ -90,6 +90,12 @@ class ContainerCommandsTest {
             assertThat(result.status()).isEqualTo(42);
             sh("cmp random copy").expect();
         }
+        // The other family of commands, on the same stack.
+        String web = sh("skep compose ps -q web").expect();
+        assertThat(sh("skep compose down sidecar; skep compose up -d; skep compose exec sidecar echo up </dev/null")
+                        .expect())
+                .isEqualTo("up");
+        assertThat(sh("skep compose ps -q web").expect()).isNotEmpty().isEqualTo(web);
         awaitNoRuns();
     }
 

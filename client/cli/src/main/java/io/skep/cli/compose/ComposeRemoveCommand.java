@@ -51,7 +51,17 @@ final class ComposeRemoveCommand extends ComposeVerb {
         List<ListedContainer> containers = services.containers(session);
         List<ServiceTarget> stopped = services.created().stream()
                 .filter(each -> stop || each.service().flag("Stopped") || ProjectLifecycle.hasExited(each, containers))
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
+        for (ListedContainer container : containers) {
+            // Taking its service down would end it.
+            if (container.isOneOff()
+                    && container.isUp()
+                    && stopped.removeIf(
+                            each -> each.id().equals(container.owner().id()))) {
+                session.progress("WARNING: service " + container.owner().shortName() + " keeps its containers while "
+                        + container.name() + " runs");
+            }
+        }
         if (stopped.isEmpty()) {
             session.progress("No stopped containers");
             return 0;

@@ -27,7 +27,7 @@ final class ProjectLifecycle {
 
     /** Stops services, each before those that it depends on. */
     void stop(List<ServiceTarget> services) throws IOException, InterruptedException {
-        end(ServiceRoutes.STOP, "stop", services);
+        end(ServiceRoutes.STOP, "stop", services, name -> TaskProgress.ofStop(session.api(), name));
     }
 
     void takeDown(List<ServiceTarget> services) throws IOException, InterruptedException {
@@ -35,16 +35,20 @@ final class ProjectLifecycle {
             throw new IOException(
                     "removing a service's containers needs feature level 7 on all managers; upgrade Skep on them, or run skep compose stop, which keeps the ports");
         }
-        end(ServiceRoutes.DOWN, "take down", services);
+        end(ServiceRoutes.DOWN, "take down", services, name -> TaskProgress.ofDown(session.api(), name));
     }
 
-    private void end(ApiRoute<ServiceRoutes.StateQuery, ?, ?> route, String action, List<ServiceTarget> services)
+    private void end(
+            ApiRoute<ServiceRoutes.StateQuery, ?, ?> route,
+            String action,
+            List<ServiceTarget> services,
+            TaskWaitOptions.Probe probe)
             throws IOException, InterruptedException {
         for (List<ServiceTarget> stage : ServiceOrder.stages(services).reversed()) {
             for (ServiceTarget service : stage) {
                 send(route, action, service);
             }
-            awaitStopped(stage);
+            await(stage, probe);
         }
     }
 
@@ -77,6 +81,11 @@ final class ProjectLifecycle {
     }
 
     void awaitStopped(List<ServiceTarget> services) throws IOException, InterruptedException {
+        await(services, name -> TaskProgress.ofStop(session.api(), name));
+    }
+
+    private void await(List<ServiceTarget> services, TaskWaitOptions.Probe probe)
+            throws IOException, InterruptedException {
         if (!session.dryRun()) {
             new TaskWaitOptions(0)
                     .await(
@@ -84,7 +93,7 @@ final class ProjectLifecycle {
                             session::progress,
                             services.stream().map(ServiceTarget::name).toList(),
                             "stopping",
-                            name -> TaskProgress.ofStop(session.api(), name));
+                            probe);
         }
     }
 }

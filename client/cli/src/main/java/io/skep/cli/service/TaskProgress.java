@@ -35,6 +35,16 @@ public record TaskProgress(Outcome outcome, String text) {
         return ofShutdown(api, tasks(api, "service", name), "stopped");
     }
 
+    /** Also waits for the one-off tasks that are removed with a service's replicas. */
+    public static TaskProgress ofDown(ApiClient api, String name) throws IOException {
+        Stream<JsonView> oneOffs = tasks(api, "runtime", "one-off").stream()
+                .filter(task -> task.text("Name").startsWith(name + ".run.") && !isDesired(task));
+        return ofShutdown(
+                api,
+                Stream.concat(tasks(api, "service", name).stream(), oneOffs).toList(),
+                "down");
+    }
+
     private static TaskProgress ofShutdown(ApiClient api, List<JsonView> tasks, String result) throws IOException {
         List<JsonView> left = tasks.stream()
                 .filter(task -> state(task).matches("assigned|accepted|preparing|ready|starting|running"))

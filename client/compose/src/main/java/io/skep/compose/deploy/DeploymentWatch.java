@@ -184,7 +184,10 @@ final class DeploymentWatch {
         }
         for (StackChange change : plan.changes()) {
             if (change.kind().equals("service") && fresh.contains(change.name())) {
-                progress.accept(change.inProgress());
+                progress.accept(
+                        change.action() == StackChange.Action.UNCHANGED
+                                ? PlannedStates.inProgress(plan, change.name())
+                                : change.inProgress());
                 if (update.warnings() != null) {
                     plan.reportWarnings(update.warnings().getOrDefault(change.name(), List.of()), progress);
                 }

@@ -25,6 +25,13 @@ final class PlannedStates {
         }
     }
 
+    /** Returns the line of progress for a service of which a deployment changes only the state. */
+    static String inProgress(StackPlan plan, String service) {
+        boolean starts = plan.services().stream()
+                .anyMatch(step -> step.name().equals(service) && step.state() == RunState.RUNNING);
+        return (starts ? "Starting service " : "Creating service ") + service;
+    }
+
     /** The leader holds each task until its dependencies are up. */
     static void apply(StackApi api, StackPlan plan, Consumer<String> progress) throws IOException {
         for (ServiceStep step : plan.submittedServices()) {

@@ -44,10 +44,13 @@ public final class StackLock {
         }
     }
 
-    /** These commands change no spec that the update would overwrite. */
+    /** These commands change no spec or state that the update would overwrite. */
     private static boolean tolerates(StackUpdate update, Command command) {
         return update.getPhase() == StackUpdate.Phase.WAITING
-                ? command.hasRunJob() || command.hasChangeServiceState()
+                ? command.hasRunJob()
+                        || startsTasks(command)
+                        || (command.hasChangeServiceState()
+                                && update.getRequest().getStatesCount() == 0)
                 : update.getRequest().getPlain() && (command.hasRunJob() || startsTasks(command));
     }
 

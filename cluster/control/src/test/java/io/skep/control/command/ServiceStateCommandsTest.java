@@ -7,17 +7,22 @@ import io.skep.control.NetworkModeCluster;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.model.TaskStates;
+import io.skep.control.proxy.RouteTable;
+import io.skep.wire.Annotations;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeServiceState.Action;
 import io.skep.wire.Command;
 import io.skep.wire.GlobalService;
+import io.skep.wire.NetworkSpec;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.ProxyRoute;
 import io.skep.wire.ReplicatedJob;
 import io.skep.wire.ReplicatedService;
 import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.UpdateProxy;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -116,6 +121,7 @@ class ServiceStateCommandsTest {
 
     @Test
     void downFreesThePortUntilTheServiceStarts() {
+        createIngress();
         services.create(published("web"));
         change(Action.DOWN, "web");
         change(Action.STOP, "web");
@@ -137,6 +143,35 @@ class ServiceStateCommandsTest {
         change(Action.START, "web");
         assertThat(running().getFirst().getEndpoint().getPorts(0).getPublishedPort())
                 .isEqualTo(8080);
+    }
+
+    @Test
+    void downFreesTheProxyName() {
+        createIngress();
+        services.run(
+                Command.newBuilder().setUpdateProxy(UpdateProxy.newBuilder().setEnabled(true)));
+        services.create(routed("web"));
+        assertThat(services.rejection(routed("other"))).contains("already in use by service web");
+
+        change(Action.DOWN, "web");
+        services.create(routed("other"));
+        assertThat(RouteTable.of(cluster.state()).routesOf("shop.example.com"))
+                .extracting(ProxyRoute::getServiceName)
+                .containsExactly("other");
+        assertThat(cluster.attempt(command(Action.START, "web"))).isFalse();
+    }
+
+    private static ServiceSpec.Builder routed(String name) {
+        return NetworkModeCluster.labelled(
+                NetworkModeCluster.labelled(spec(name), "io.skep.proxy.host", "shop.example.com"),
+                "io.skep.proxy.port",
+                "80");
+    }
+
+    private void createIngress() {
+        services.run(NetworkModeCluster.creation(NetworkSpec.newBuilder()
+                .setAnnotations(Annotations.newBuilder().setName("ingress"))
+                .setIngress(true)));
     }
 
     private static ServiceSpec.Builder published(String name) {

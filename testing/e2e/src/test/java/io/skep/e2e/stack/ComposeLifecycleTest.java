@@ -2,6 +2,7 @@ package io.skep.e2e.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -181,6 +182,33 @@ class ComposeLifecycleTest {
         blog.compose("restart").expect();
         assertThat(blog.compose("ps -a --format {{.Name}}:{{.State}}").lines())
                 .containsExactly("blog-web-1:running", "store:running");
+    }
+
+    @Test
+    void startsCreatedAndExitedContainersAndEndsDetachedRuns() throws IOException {
+        Project wiki = new Project("wiki", """
+      db: {<<: *app, container_name: wiki_postgres, volumes: ['db:/data']}
+      once: {<<: *app, command: 'sh -c "echo >>/data/log; exit 3"', restart: 'no', volumes: ['db:/data']}
+    volumes: {db: {}}
+    """);
+        wiki.compose("create").expect();
+        assertThat(wiki.compose("ps -a --format {{.State}}").lines()).containsExactly("created", "created");
+        skep("start wiki_postgres").expect();
+        for (int runs = 1; runs <= 2; runs++) {
+            wiki.compose("start once").expect();
+            Await.untilPrintsOnly(() -> wiki.compose("ps -a --format {{.State}}:{{.ExitCode}} once"), "exited:3");
+            assertThat(wiki.exec("db", "wc -l </data/log")).isEqualTo(String.valueOf(runs));
+        }
+        wiki.compose("run -d --name wiki_task db").expect();
+        assertThat(skep("ps --format {{.Names}}").lines()).contains("wiki_task");
+        assertThat(wiki.compose("rm -fs db").err()).contains("while wiki_task runs");
+        wiki.compose("down").expect();
+        assertThat(worker.docker("ps", "-qf", "name=wiki").expect()).isEmpty();
+
+        wiki.compose("down -v").expect();
+        wiki.compose("run --rm -T db touch /data/restored").expect();
+        wiki.compose("up -d db").expect();
+        assertThat(wiki.exec("db", "ls /data")).isEqualTo("restored");
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.skep.apitypes.status.NetworkCheckReport;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
+import io.skep.cli.command.FormerSpelling;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.JsonView;
@@ -45,11 +46,11 @@ public final class NetCommand implements Runnable {
                 .addSubcommand(new RotateKeys());
     }
 
-    /** Returns the command under Docker's name, as manuals use it. */
+    /** Returns the subcommands that Docker also has under its name for them, as manuals use it. */
     public static CommandLine asNetwork(CommandContext terminal) {
-        CommandLine network = commandLine(terminal);
-        network.getCommandSpec().name("network").usageMessage().hidden(true);
-        return network;
+        return FormerSpelling.of("network", new NetCommand())
+                .addSubcommand(FormerSpelling.of("create", new NetworkSubcommands.Create(terminal)))
+                .addSubcommand(FormerSpelling.of("rm", new NetworkSubcommands.Remove(terminal)));
     }
 
     @Override

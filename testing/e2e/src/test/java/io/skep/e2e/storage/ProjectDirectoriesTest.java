@@ -87,7 +87,7 @@ class ProjectDirectoriesTest {
                                 "papers")
                         .expectFailure())
                 .contains("has its data in " + disk);
-        assertThat(manager.skep("node", "drain", "--dry-run", worker.name()).out())
+        assertThat(manager.skep("node", "preview-drain", worker.name()).out())
                 .contains("belongs to a project on this node");
 
         assertThat(onWorker(
@@ -113,6 +113,17 @@ class ProjectDirectoriesTest {
         inTask("shop", "echo migrated >/var/db/rows");
         manager.skep("stack", "rollback", "shop", "--data").expect();
         assertThat(inTask("shop", "cat /var/db/rows")).isEqualTo("old");
+
+        Path password = Files.writeString(lab.state().resolve("password"), "secret");
+        manager.skep(
+                        "backup",
+                        "configure",
+                        "--every=0",
+                        "--password-file=" + password,
+                        "--repository=" + lab.state().resolve("repository"))
+                .expect();
+        assertThat(manager.skep("backup", "run", disk + "/db/shop/data").expect())
+                .contains("snapshot");
 
         compose(file, "down").expect();
         onWorker("db/shop", "mv data data.old; TAG=2 skep compose up -d --wait").expect();

@@ -7,6 +7,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class UpdatedImagesTest {
     @ParameterizedTest
+    @CsvSource({
+        "app:1.2.0, app:1.3.0, true",
+        "app:16-alpine, app:17.1, true",
+        "app:1.2.3-ls4, app:1.2.3-ls5, true",
+        "app:16, app:16.4, false",
+        "app:1.3, app:1.2, false",
+        "app:latest, app:2, false",
+        "other:1, app:2, false"
+    })
+    void recognizesAnOlderVersion(String image, String other, boolean older) {
+        assertThat(UpdatedImages.isOlderVersion(image, other)).isEqualTo(older);
+    }
+
+    @ParameterizedTest
     @CsvSource(textBlock = """
             # policy, declared before, declared, running, kept
             patch,  app:1.2.3, app:1.2.3, app:1.2.7@sha256:a, true

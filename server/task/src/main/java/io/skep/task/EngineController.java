@@ -370,7 +370,8 @@ final class EngineController implements TaskController {
             cancellation.interruptibly(now -> executor.images()
                     .pull(
                             wanted.create().getConfig().getImage(),
-                            task.getSpec().getContainer().getPullOptions().getRegistryAuth()));
+                            task.getSpec().getContainer().getPullOptions().getRegistryAuth(),
+                            _ -> {}));
             return "";
         } catch (EngineException e) {
             cancellation.check();

@@ -25,6 +25,7 @@ import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.volume.Volumes;
 import io.skep.engine.volume.WriterFences;
 import io.skep.image.ImagePeers;
+import io.skep.image.ImageProgress;
 import io.skep.linux.HostCertificates;
 import io.skep.network.Networks;
 import io.skep.wire.Config;
@@ -128,11 +129,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         boolean offline = "1".equals(System.getenv("DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"));
         return new TaskImages() {
             @Override
-            public void pull(String image, String auth) throws InterruptedException {
+            public void pull(String image, String auth, Consumer<ImageProgress> progress) throws InterruptedException {
                 if (image.startsWith("sha256:") || ((offline || image.contains("@")) && has(image))) {
                     return;
                 }
-                engine.images().distribution().pull(image, "", auth, progress -> {});
+                engine.images().distribution().pull(image, "", auth, progress);
             }
 
             @Override

@@ -88,7 +88,7 @@ final class EngineVolumeOperator implements VolumeOperator {
                         : new MoveTarget(operation, context, volumes, users, paths);
             case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
             case JOB -> jobs.worker(operation, context, claims);
-            case PULL -> () -> pull(operation.getPull());
+            case PULL -> () -> ImagePrefetch.run(images, operation.getPull(), context);
             case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context), paths, pausedPass);
             case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users, paths);
             case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
@@ -103,20 +103,6 @@ final class EngineVolumeOperator implements VolumeOperator {
 
     private VolumePasses passes(VolumeOperation operation, Context context) {
         return new VolumePasses(operation, context, volumes, users, claims, paths);
-    }
-
-    private void pull(VolumeOperation.Pull pull) throws IOException, InterruptedException {
-        for (VolumeOperation.Pull.Image image : pull.getImagesList()) {
-            String cause = "no such image";
-            try {
-                images.pull(image.getReference(), image.getRegistryAuth());
-            } catch (EngineException e) {
-                cause = e.text();
-            }
-            if (!images.has(image.getReference())) {
-                throw new IOException("failed to pull " + image.getReference() + ": " + cause);
-            }
-        }
     }
 
     private void discardCheckpoint(VolumeOperation operation) throws IOException {

@@ -1,5 +1,8 @@
 package io.skep.task;
 
+import io.skep.image.ImageProgress;
+import java.util.function.Consumer;
+
 /** Pulls the images of tasks. */
 interface TaskImages {
     /**
@@ -9,7 +12,7 @@ interface TaskImages {
      * @param registryAuth the registry credentials, as base64url of Docker's JSON; or empty
      * @throws EngineException if the pull fails; the caller may fall back to a local copy
      */
-    void pull(String image, String registryAuth) throws InterruptedException;
+    void pull(String image, String registryAuth, Consumer<ImageProgress> progress) throws InterruptedException;
 
     /** Returns whether this node has an image. */
     boolean has(String image);

@@ -17,6 +17,7 @@ import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.record.ContainerStatus;
+import io.skep.image.ImageProgress;
 import io.skep.network.Networks;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.wire.Annotations;
@@ -54,6 +55,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -121,7 +123,7 @@ final class EngineExecutorTest {
         }
 
         @Override
-        public void pull(String image, String auth) {
+        public void pull(String image, String auth, Consumer<ImageProgress> progress) {
             EngineException failure = pullFailure;
             if (failure != null) {
                 throw failure;

@@ -139,7 +139,8 @@ final class ServiceConverter {
             scope.diagnostics()
                     .error(policy, "invalid value \"" + policy.text() + "\": expected always, missing, never or build");
         } else if (policy.text().matches("daily|weekly|refresh|every_.*")) {
-            scope.remark(policy, "the tag is resolved on each deploy, not on a schedule");
+            scope.remark(
+                    policy, "only skep compose waits for this period; skep stack deploy resolves the tag each time");
         }
     }
 

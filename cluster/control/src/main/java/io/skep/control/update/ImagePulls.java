@@ -1,5 +1,6 @@
 package io.skep.control.update;
 
+import io.skep.common.DownloadProgress;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
@@ -7,10 +8,13 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.DataMount;
+import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.ContainerSpec;
+import io.skep.wire.DataUse;
 import io.skep.wire.Node;
 import io.skep.wire.Placement;
 import io.skep.wire.Service;
@@ -91,8 +95,12 @@ final class ImagePulls {
     /** Returns a line for each node that is downloading. */
     static List<String> progress(ClusterState state, StackUpdate update) {
         return update.getNodesList().stream()
-                .filter(work -> update.getPhase() == StackUpdate.Phase.PREPARING && work.getImagesCount() > 0)
-                .map(work -> "node " + VolumeRecords.nodeName(state, work.getNodeId()) + " is pulling images")
+                .filter(work -> update.getPhase() == StackUpdate.Phase.PREPARING && work.hasPullProgress())
+                .map(work -> "node " + VolumeRecords.nodeName(state, work.getNodeId()) + " has pulled "
+                        + new DownloadProgress.Amount(
+                                        work.getPullProgress().getBytes(),
+                                        work.getPullProgress().getTotalBytes())
+                                .describe())
                 .toList();
     }
 
@@ -142,13 +150,14 @@ final class ImagePulls {
     private List<String> eligibleNodes(Service service) {
         Placement placement = service.getSpec().getTask().getPlacement();
         List<Constraint> constraints = Constraints.of(placement);
-        List<String> owners = WritableData.mounts(before, service).stream()
+        List<String> pinned = WritableData.mounts(before, service).stream()
                 .map(mount -> before.volumes().get(mount.name()))
                 .filter(Objects::nonNull)
                 .filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED)
                 .map(VolumeRecord::getNodeId)
                 .filter(id -> !id.isEmpty())
                 .toList();
+        List<String> owners = pinned.isEmpty() ? nodesWithData(service) : pinned;
         return before.nodes().values().stream()
                 .filter(node -> UpdatePlan.canTakePart(node)
                         && Nodes.isAvailable(node)
@@ -159,6 +168,15 @@ final class ImagePulls {
                         && (owners.isEmpty() || owners.contains(node.getId())))
                 .map(Node::getId)
                 .sorted()
+                .toList();
+    }
+
+    /** A task returns to its host paths and unpinned volumes too. */
+    private List<String> nodesWithData(Service service) {
+        return DataMount.of(service, 1).stream()
+                .filter(mount -> !mount.perNode() && mount.slot() == 0 && !mount.disposable())
+                .flatMap(mount -> DataRecords.copiesFor(before, mount).stream())
+                .map(DataUse::getNodeId)
                 .toList();
     }
 

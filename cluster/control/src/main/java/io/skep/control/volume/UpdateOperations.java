@@ -210,7 +210,9 @@ public final class UpdateOperations {
             case SUCCEEDED ->
                 switch (operation.getKindCase()) {
                     case PULL ->
-                        work.getVolumesCount() == 0 ? null : next.clearImages().build();
+                        work.getVolumesCount() == 0
+                                ? null
+                                : next.clearImages().clearPullProgress().build();
                     case CHECKPOINT ->
                         operation.getCheckpoint().getLast()
                                 ? next.setCopy(Copy.COMPLETE).build()
@@ -234,7 +236,11 @@ public final class UpdateOperations {
                         : next.setError(report.getError().isEmpty() ? "unknown error" : report.getError())
                                 .build();
             }
-            case RUNNING, UNRECOGNIZED -> work;
+            case RUNNING ->
+                operation.hasPull() && report.hasProgress()
+                        ? next.setPullProgress(report.getProgress()).build()
+                        : work;
+            case UNRECOGNIZED -> work;
         };
     }
 }

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param origin where the changes come from, for messages
  * @param key a repeated request with the same key returns the first deployment
  * @param objects the objects that the leader cleans up; since 0.4.0
- * @param plain whether to update the services without copying their data
+ * @param plain whether to update the services without copying their data; they change once their nodes have the new
+ *     images
  * @param detached with {@code Plain}: no client follows it, so a rollback sends a notification
  * @param keepFailed with {@code Plain}: never roll back
  * @param keepFailedServices with {@code Plain}: the services whose failure causes no rollback

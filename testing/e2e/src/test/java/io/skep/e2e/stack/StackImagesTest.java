@@ -152,6 +152,27 @@ class StackImagesTest {
         assertThat(manager.skep("image", "ls", "--format", "json").expect()).contains(first);
     }
 
+    @Test
+    void anOperatorPullsAndChoosesAPolicy() throws IOException {
+        stack = "team";
+        manager.skep("access", "socket", stack, "--stack", stack).expect();
+        String socket = "--host=unix://" + manager.directory().resolve("data/sockets/team/docker.sock");
+        edit(publish("release", "one", 0), 1);
+        assertThat(compose("up", socket, "-d", "--pull", "never").expectFailure())
+                .contains("no manager has the image");
+        compose("pull", socket).expect();
+        publish("release", "two", 0);
+        compose("up", socket, "--wait").expect();
+        assertThat(version()).isEqualTo("one");
+        compose("up", socket, "--wait", "--pull", "always").expect();
+        assertThat(version()).isEqualTo("two");
+        assertThat(compose("images", socket, "--format", "json").expect()).contains("\"ID\":\"sha256:");
+        assertThat(manager.skep("image", "prune", "-f", "--filter", "label=missing")
+                        .expect())
+                .isEqualTo("Total reclaimed space: 0B");
+        assertThat(manager.skep("image", "prune", "-f", socket).expectFailure()).contains("access denied");
+    }
+
     /** Returns the image's name for the cluster, which reaches the registry through the relay. */
     private String publish(String tag, String version, int paddingBytes) throws IOException {
         String name = "/" + stack + ":" + tag;

@@ -3,7 +3,7 @@ package io.skep.cli.compose;
 import io.skep.apitypes.service.OneOffRequest;
 import io.skep.apitypes.service.RunState;
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.container.RunMounts;
+import io.skep.cli.container.AddedMounts;
 import io.skep.cli.container.RunOptions;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.service.ServiceTarget;
@@ -19,11 +19,11 @@ import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.file.ComposeLoader;
-import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.LocalProjectFiles;
+import io.skep.compose.spec.ProjectOutline;
 import io.skep.compose.spec.StackModel;
 import io.skep.yaml.YamlException;
 import java.io.IOException;
@@ -143,17 +143,17 @@ final class ComposeRunCommand extends ComposeVerb {
         ComposeProject project = session.project(List.of(key));
         RunSpec published = RunSpec.ofOptions(List.of(), ports, terminal.environment());
         readVariables();
-        RunMounts mounts = options.prepare(terminal, session.api());
+        AddedMounts mounts = options.prepare(terminal, session.api());
+        // The notes of a first deployment say where the command's data goes.
+        boolean isNew = session.resolver().findInProject(key) == null;
         StackModel stack = session.report(
-                false, session.deployment(List.copyOf(project.services().keySet()))::model);
+                isNew, session.deployment(List.copyOf(project.services().keySet()))::model);
         if (!noDependencies) {
-            startDependencies(session, stack);
+            startDependencies(session, stack, isNew);
         }
         ProjectDeployment deployment = deployment(session, List.of(key));
         deployment.dependencies(false);
         deployment.removeOrphans(removeOrphans);
-        // The notes of a first deployment say where the command's data goes.
-        boolean isNew = session.resolver().findInProject(key) == null;
         StackPlan plan =
                 session.report(isNew, diagnostics -> deployment.plan(deployment.model(diagnostics), diagnostics));
         StackPlan.ServiceStep step = plan.services().getFirst();
@@ -207,7 +207,8 @@ final class ComposeRunCommand extends ComposeVerb {
         return deployment;
     }
 
-    private void startDependencies(ComposeSession session, StackModel stack) throws IOException, InterruptedException {
+    private void startDependencies(ComposeSession session, StackModel stack, boolean withNotes)
+            throws IOException, InterruptedException {
         // The service itself comes after all that it needs.
         List<StackModel.Service> needed =
                 ServiceSelection.select(stack, List.of(key), true).services();
@@ -219,7 +220,7 @@ final class ComposeRunCommand extends ComposeVerb {
         }
         ProjectDeployment deployment = deployment(session, keys);
         StackPlan plan = session.report(
-                false, diagnostics -> deployment.plan(ServiceSelection.select(stack, keys, false), diagnostics));
+                withNotes, diagnostics -> deployment.plan(ServiceSelection.select(stack, keys, false), diagnostics));
         ComposeDeployer deployer = deployment.starter(plan);
         deployer.submit(deployment.exited(plan));
         deployer.awaitDependenciesOf(needed.getLast().spec());
@@ -276,10 +277,8 @@ final class ComposeRunCommand extends ComposeVerb {
     }
 
     private static String volumeName(ComposeProject project, String given) {
-        ComposeNode volume = project.root().get("volumes").members().get(given);
-        if (volume != null && volume.get("name").isSet()) {
-            return volume.get("name").text();
-        }
-        return volume == null || volume.get("external").flag() ? given : project.name() + "_" + given;
+        return project.root().get("volumes").members().containsKey(given)
+                ? new ProjectOutline(project, new Diagnostics()).name("volumes", given)
+                : given;
     }
 }

@@ -94,7 +94,7 @@ public final class RunCommand implements Callable<Integer> {
         rejectUnsupported();
         daemon.surviveInterrupts();
         try (StackApi api = new StackApi(daemon::connect)) {
-            RunMounts mounts = options.prepare(context, api);
+            AddedMounts mounts = options.prepare(context, api);
             ServiceResolver resolver = project.resolver(context, api);
             if (options.hasMounts() && resolver.find(name) == null) {
                 return runImage(api, resolver, mounts);
@@ -114,7 +114,7 @@ public final class RunCommand implements Callable<Integer> {
     }
 
     /** Runs an image on a service's volumes, as backup instructions do with the docker CLI. */
-    private int runImage(StackApi api, ServiceResolver resolver, RunMounts mounts)
+    private int runImage(StackApi api, ServiceResolver resolver, AddedMounts mounts)
             throws IOException, InterruptedException {
         ServiceTarget owner = resolver.services().stream()
                 .filter(each -> !Collections.disjoint(spec(each).sources("volume"), mounts.volumes()))
@@ -128,7 +128,7 @@ public final class RunCommand implements Callable<Integer> {
     }
 
     private static OneOffRequest.Variant variant(
-            ServiceResolver resolver, RunSpec base, RunMounts mounts, String login) {
+            ServiceResolver resolver, RunSpec base, AddedMounts mounts, String login) {
         RunSpec mounted = mounts.addTo(
                 base.withPortsOf(new RunSpec(JsonView.EMPTY)),
                 UnaryOperator.identity(),

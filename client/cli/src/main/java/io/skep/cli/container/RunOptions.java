@@ -67,13 +67,13 @@ public final class RunOptions {
     }
 
     /** Checks the options. Call it first, before anything changes. */
-    public RunMounts prepare(CommandContext context, StackApi api) throws IOException {
+    public AddedMounts prepare(CommandContext context, StackApi api) throws IOException {
         entrypointWords = splitEntrypoint();
         if (hasMounts() && api.features().level() < VARIANT_LEVEL) {
             throw new IOException(
-                    "--volume needs Skep 0.5.0 on all managers; upgrade them, or " + RunMounts.alternatives());
+                    "--volume needs Skep 0.5.0 on all managers; upgrade them, or " + AddedMounts.alternatives());
         }
-        RunMounts mounts = new RunMounts(context, api, volumes);
+        AddedMounts mounts = new AddedMounts(context, api, volumes);
         needsThisNode = mounts.needsThisNode();
         return mounts;
     }
@@ -183,7 +183,7 @@ public final class RunOptions {
         notices.accept(JsonFields.printable(UserErrorText.clean(report.error())));
         if (needsThisNode && report.state().equals("pending")) {
             notices.accept("the path of --volume ties the command to this node; run it on the service's node, or "
-                    + RunMounts.alternatives());
+                    + AddedMounts.alternatives());
         }
         return Math.max(code, 1);
     }

@@ -7,6 +7,7 @@ import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.common.ComposeNames;
 import io.skep.common.JsonView;
+import io.skep.compose.deploy.SpecEdits;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.EngineConnection;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prints the logs of services as Compose does: after names such as {@code web-1}, and only those of the present
@@ -40,8 +42,22 @@ public final class ComposeLogs {
     /** When each service got its present containers. This decides for unknown tasks, which are removed or new. */
     private final Map<String, Instant> created = new HashMap<>();
 
-    /** The time of the last printed line, by task and stream. */
-    private final Map<String, Instant> printed = new HashMap<>();
+    /** The last printed line, by task and stream. */
+    private final Map<String, Position> printed = new HashMap<>();
+
+    /** @param count of the lines up to here that have this time */
+    private record Position(Instant time, int count) {
+        static Position advance(Map<String, Position> streams, LogSearchEntry line) {
+            return streams.merge(
+                    line.taskId() + line.stream(),
+                    new Position(Instant.parse(line.time()), 1),
+                    (last, next) -> last.time.equals(next.time) ? new Position(last.time, last.count + 1) : next);
+        }
+
+        boolean isAfter(@Nullable Position other) {
+            return other == null || time.isAfter(other.time) || (time.equals(other.time) && count > other.count);
+        }
+    }
 
     /** @param raw streams that do not escape, because the output may have colors */
     public ComposeLogs(
@@ -73,12 +89,17 @@ public final class ComposeLogs {
         List<JsonView> tasks = resolver.tasks(service);
         boolean same = true;
         for (JsonView task : tasks) {
-            same &= task.fields("Spec", "ContainerSpec").equals(tasks.getFirst().fields("Spec", "ContainerSpec"));
+            same &= settings(task).equals(settings(tasks.getFirst()));
             present.put(task.text("ID"), same || task.text("DesiredState").equals("running"));
             if (same) {
                 created.put(service.name(), Instant.parse(task.text("CreatedAt")));
             }
         }
+    }
+
+    /** A stop with a timeout changes the grace period of the tasks that it ends. */
+    private static Map<String, Object> settings(JsonView task) {
+        return SpecEdits.with(task.fields("Spec", "ContainerSpec"), 0, "StopGracePeriod");
     }
 
     private static String prefix(List<ServiceTarget> services, String source) {
@@ -133,14 +154,13 @@ public final class ComposeLogs {
 
     /** A stream that follows has no mark for the last line, so a second search finds those that were in flight. */
     private void printRest() throws IOException {
-        Map<String, Instant> seen = Map.copyOf(printed);
+        Map<String, Position> read = new HashMap<>();
         LogSearchQuery first = query();
         LogSearchQuery rest =
                 new LogSearchQuery(false, false, first.tail(), "", first.since(), first.until(), List.of());
         try (LogSearchReader reader = new LogSearchReader(api, raw, printer)) {
             reader.read(names(), rest, (entry, _) -> {
-                if (Instant.parse(entry.time())
-                        .isAfter(seen.getOrDefault(entry.taskId() + entry.stream(), Instant.MIN))) {
+                if (Position.advance(read, entry).isAfter(printed.get(entry.taskId() + entry.stream()))) {
                     printLine(entry);
                 }
             });
@@ -151,7 +171,7 @@ public final class ComposeLogs {
         Instant time = Instant.parse(entry.time());
         if (present.getOrDefault(entry.taskId(), time.isAfter(created.getOrDefault(entry.service(), Instant.MIN)))) {
             printer.print(entry);
-            printed.put(entry.taskId() + entry.stream(), time);
+            Position.advance(printed, entry);
         }
     }
 

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Finds out whether a command runs on a node of the cluster. */
 public final class CommandSites {
@@ -35,10 +36,8 @@ public final class CommandSites {
         if (paths.isEmpty() || (home == null && !forCompose)) {
             return elsewhere;
         }
-        String directory = project.files().absolute(".");
-        ProjectNode.Query query = new ProjectNode.Query(
-                HostIdentity.hostname(), HostIdentity.ofHost(), directory, HostIdentity.ofDirectory(directory));
-        if (query.host().isEmpty() || query.inode().isEmpty()) {
+        ProjectNode.Query query = query(project.files().absolute("."));
+        if (query == null) {
             return elsewhere;
         }
         Map<String, String> names = new HashMap<>();
@@ -68,6 +67,21 @@ public final class CommandSites {
             names.put(found.nodeId(), found.node());
         }
         return new CommandSite(found.nodeId(), found.writtenPaths(), names, forCompose);
+    }
+
+    /** Returns the ID of the node that this computer is, if it sees the same directory; otherwise an empty string. */
+    public static String nodeWith(StackApi api, String directory) throws IOException {
+        ProjectNode.Query query = query(directory);
+        return query == null
+                ? ""
+                : api.call(StackDataRoutes.PROJECT_NODE.at().withQuery(query)).nodeId();
+    }
+
+    /** Returns null on a system that cannot be a node. */
+    private static ProjectNode.@Nullable Query query(String directory) {
+        ProjectNode.Query query = new ProjectNode.Query(
+                HostIdentity.hostname(), HostIdentity.ofHost(), directory, HostIdentity.ofDirectory(directory));
+        return query.host().isEmpty() || query.inode().isEmpty() ? null : query;
     }
 
     private static boolean isOfProject(ComposeProject project, String source) {

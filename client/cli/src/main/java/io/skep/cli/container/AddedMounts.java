@@ -1,9 +1,7 @@
 package io.skep.cli.container;
 
-import io.skep.apitypes.volume.ProjectNode;
-import io.skep.apitypes.volume.StackDataRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.HostIdentity;
+import io.skep.compose.deploy.CommandSites;
 import io.skep.compose.deploy.RunSpec;
 import io.skep.compose.deploy.StackApi;
 import java.io.IOException;
@@ -13,17 +11,17 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** The mounts of {@code run --volume}. A host path is one of this computer if that is a node. */
-public final class RunMounts {
+public final class AddedMounts {
     private final RunSpec options;
 
     /** Empty if the command may run anywhere. */
     private final String nodeId;
 
-    RunMounts(CommandContext context, StackApi api, List<String> volumes) throws IOException {
+    AddedMounts(CommandContext context, StackApi api, List<String> volumes) throws IOException {
         this.options = RunSpec.ofOptions(volumes, List.of(), context.environment());
         List<String> paths = options.sources("bind");
         Path here = Path.of("").toAbsolutePath();
-        this.nodeId = paths.isEmpty() ? "" : localNode(api, here.toString());
+        this.nodeId = paths.isEmpty() ? "" : CommandSites.nodeWith(api, here.toString());
         for (String path : nodeId.isEmpty() ? paths : List.<String>of()) {
             // $PWD may lead here through a symbolic link.
             boolean personal = volumes.stream().noneMatch(given -> given.startsWith(path))
@@ -41,14 +39,6 @@ public final class RunMounts {
             context.err()
                     .println("WARNING: " + path + " is a path of the node that runs the command, not of this computer");
         }
-    }
-
-    private static String localNode(StackApi api, String directory) throws IOException {
-        ProjectNode.Query query = new ProjectNode.Query(
-                HostIdentity.hostname(), HostIdentity.ofHost(), directory, HostIdentity.ofDirectory(directory));
-        return query.host().isEmpty() || query.inode().isEmpty()
-                ? ""
-                : api.call(StackDataRoutes.PROJECT_NODE.at().withQuery(query)).nodeId();
     }
 
     /** Returns the names of the volumes, as given. */

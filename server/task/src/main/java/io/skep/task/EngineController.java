@@ -409,6 +409,9 @@ final class EngineController implements TaskController {
         }
         if (ComposeBehaviour.appliesTo(task) && found.record().getState().hasHealth()) {
             executor.networks().announceStarting(task, found);
+            if (task.getServesEarly()) {
+                announce(found);
+            }
             statusListener.run();
         }
         awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state) || lacksHealthCheck(state));

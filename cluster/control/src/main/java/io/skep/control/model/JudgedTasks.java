@@ -7,10 +7,12 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Marks the tasks whose first start a node must not cut short, because they may be migrating data: those that were
- * created during a deployment, or after one that left its version unproven. Not thread-safe.
+ * created during a deployment, or after one that left its version unproven. Also marks those that serve while they
+ * start. Not thread-safe.
  */
 public final class JudgedTasks {
     private final ClusterState state;
@@ -22,12 +24,25 @@ public final class JudgedTasks {
 
     /** Returns the task as its node must receive it. */
     public Task applyTo(Task task) {
-        return ComposeBehaviour.appliesTo(task) && isJudged(task)
-                ? task.toBuilder().setJudged(true).build()
-                : task;
+        StackUpdate update = ComposeBehaviour.appliesTo(task) ? lastDeploymentBefore(task) : null;
+        return update == null
+                ? task
+                : task.toBuilder()
+                        .setJudged(isJudged(task, update))
+                        .setServesEarly(servesEarly(task, update))
+                        .build();
     }
 
-    private boolean isJudged(Task task) {
+    /** As with Compose, clients need not wait for the first health check of a task that no other could stand in for. */
+    private boolean servesEarly(Task task, StackUpdate update) {
+        return update.getRequest().getCopyIfCheap()
+                && !task.hasOneOff()
+                && state.tasksOfService(task.getServiceId()).stream()
+                        .filter(TaskStates::isDesired)
+                        .allMatch(other -> other.getId().equals(task.getId()));
+    }
+
+    private @Nullable StackUpdate lastDeploymentBefore(Task task) {
         Instant created = TaskStates.createdAt(task);
         return histories
                 .computeIfAbsent(
@@ -36,11 +51,15 @@ public final class JudgedTasks {
                 .stream()
                 .filter(update -> !StackUpdates.isDirect(update)
                         && !ProtoTimes.instant(update.getMeta().getCreatedAt()).isAfter(created))
-                .limit(1)
-                .anyMatch(update -> !update.hasFinishedAt()
-                        || !ProtoTimes.instant(update.getFinishedAt()).isBefore(created)
-                        || update.getUnjudgedCount() > 0
-                        || update.getPhase() == StackUpdate.Phase.FAILED
-                        || update.getPhase() == StackUpdate.Phase.SUPERSEDED);
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static boolean isJudged(Task task, StackUpdate update) {
+        return !update.hasFinishedAt()
+                || !ProtoTimes.instant(update.getFinishedAt()).isBefore(TaskStates.createdAt(task))
+                || update.getUnjudgedCount() > 0
+                || update.getPhase() == StackUpdate.Phase.FAILED
+                || update.getPhase() == StackUpdate.Phase.SUPERSEDED;
     }
 }

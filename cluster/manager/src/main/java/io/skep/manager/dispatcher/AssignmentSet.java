@@ -205,6 +205,7 @@ public final class AssignmentSet {
                 && one.getSlot() == other.getSlot()
                 && one.getHeld() == other.getHeld()
                 && one.getJudged() == other.getJudged()
+                && one.getServesEarly() == other.getServesEarly()
                 && one.hasHandover() == other.hasHandover()
                 && one.getHandover().equals(other.getHandover())
                 && one.hasOneOff() == other.hasOneOff()

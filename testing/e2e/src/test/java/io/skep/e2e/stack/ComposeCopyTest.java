@@ -11,6 +11,7 @@ import io.skep.e2e.lab.SkepCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("privileged")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ComposeCopyTest {
+
+    private static final Duration TIMEOUT = LabSwarm.SOON.multipliedBy(3);
 
     private final Lab lab = new Lab("ccopy");
     private final LabHost host = lab.add(1);
@@ -42,16 +45,17 @@ class ComposeCopyTest {
 
     @Test
     void anUnchangedDatabaseIsCopiedWhileItRunsAndALibraryIsNot() throws IOException {
-        write("live", 1, "");
+        write("live", 1, "ports: ['8032:8033']");
         compose("live", "up", "--wait").expect();
         exec("live", "db", "echo old >/data/rows; touch /not-restarted");
         exec("live", "web", "cd /library; seq 50001 | xargs touch");
 
-        write("live", 2, "healthcheck: {test: 'false', interval: 1h}");
+        write("live", 2, "healthcheck: {test: 'false', interval: 1h}\n    ports: ['8032:8033']");
         assertThat(messages(compose("live", "up", "-d")))
                 .contains("Copied ", "live_db", "--to 1 --data")
                 .containsPattern("library.* is not copied: .* 50000 files");
-        exec("live", "web", "echo new >>/files/log");
+        exec("live", "web", "echo new >>/files/log; echo -n up >/files/page");
+        host.awaitPage("8032/page", "up");
         exec("live", "db", "test -e /not-restarted && echo new >/data/rows");
 
         assertThat(skep("stack", "rollback", "live", "--data").expect())
@@ -102,7 +106,7 @@ class ComposeCopyTest {
                 volumes: ["db:/data"]
               web:
                 image: bb:%1$d
-                command: sh -c 'trap "echo saved-%1$d >>/files/log; exit" TERM; sleep 1d & wait'
+                command: sh -c 'trap "echo saved-%1$d >>/files/log; exit" TERM; httpd -p 8033 -h /files; sleep 1d & wait'
                 volumes: ["./files:/files", "./library:/library"]
                 %2$s
             """.formatted(version, keys));
@@ -129,6 +133,11 @@ class ComposeCopyTest {
     }
 
     private Shell.Result skep(String... arguments) {
-        return SkepCli.run(LabSwarm.SOON.multipliedBy(3), Map.of("DOCKER_HOST", host.socket()), List.of(arguments));
+        List<String> all = List.of(arguments);
+        Map<String, String> variables = Map.of("DOCKER_HOST", host.socket());
+        // These two use the standard streams of their process.
+        return all.contains("exec") || all.contains("run")
+                ? SkepCli.runProcess(TIMEOUT, variables, all)
+                : SkepCli.run(TIMEOUT, variables, all);
     }
 }

@@ -154,7 +154,9 @@ record TrainingServer(String host, Closeable listener) implements Closeable {
             case "/tasks" -> TASKS;
             case "/containers/c/exec", "/exec/e/json" -> EXEC;
             case String _ when path.equals(LogRoutes.SEARCH.at("service:web").path()) -> LOGS;
-            default -> FOR_DEPLOYMENT.getOrDefault(path, "[]");
+            case "/networks", "/nodes", "/secrets", "/configs" -> "[]";
+            case String _ when path.equals(DeploymentRoutes.LIST.pattern()) -> "[]";
+            default -> FOR_DEPLOYMENT.getOrDefault(path, "{}");
         };
     }
 

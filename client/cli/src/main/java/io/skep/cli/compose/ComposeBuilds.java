@@ -3,7 +3,6 @@ package io.skep.cli.compose;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.stack.DockerProcess;
 import io.skep.common.ReferenceGrammar;
-import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.PullPolicy;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.deploy.ServiceSelection;
@@ -59,7 +58,10 @@ final class ComposeBuilds {
                     : available(service, policy);
             if (image.isEmpty() && allowed) {
                 image = Optional.of(build(service, List.of()));
-            } else if (image.isEmpty() && service.image().isEmpty()) {
+            } else if (image.isEmpty()
+                    && service.image().isEmpty()
+                    && session.api().features().allDeployments()) {
+                // An older manager cannot tell, so there the planner keeps the deployed image.
                 throw new IOException(
                         "the image of service " + service.name() + " has not been built; omit --no-build");
             }
@@ -77,8 +79,8 @@ final class ComposeBuilds {
         if (policy.equals("always") || (named.isEmpty() && !policy.equals("never"))) {
             String image = ServiceImage.familiar(service.image());
             try {
-                String login = new DockerLogins(session.terminal().environment()).headerFor(image);
-                named = Optional.of(ServiceImage.resolve(session.api(), image, login));
+
+                named = Optional.of(ServiceImage.resolve(session.api(), image, session.login(image)));
             } catch (ApiStatusException e) {
                 session.progress("The registry does not provide " + image + ": " + e.getMessage());
             }

@@ -6,6 +6,8 @@ import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.stack.StackFileOptions;
 import io.skep.cli.stack.StackFindings;
 import io.skep.cli.stack.StackOutput;
+import io.skep.compose.deploy.DockerLogins;
+import io.skep.compose.deploy.RegistryLogins;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
@@ -31,6 +33,7 @@ final class ComposeSession implements AutoCloseable {
     private Map<String, String> variables;
     private @Nullable StackApi api;
     private String name;
+    private RegistryLogins logins;
 
     ComposeSession(CommandContext raw, ComposeOptions options, DaemonClient daemon) {
         this.raw = raw;
@@ -39,6 +42,7 @@ final class ComposeSession implements AutoCloseable {
         this.daemon = daemon;
         this.variables = raw.environment();
         this.name = options.name;
+        this.logins = new DockerLogins(raw.environment());
         List<String> variableFiles = options.variableFiles.isEmpty()
                         && !variable("COMPOSE_ENV_FILES").isEmpty()
                 ? List.of(variable("COMPOSE_ENV_FILES").split(",", -1))
@@ -128,6 +132,17 @@ final class ComposeSession implements AutoCloseable {
                 finding -> (finding.severity() != Diagnostic.Severity.NOTE || (withNotes && !isQuiet()))
                         && reported.add(finding),
                 step);
+    }
+
+    /** Returns the login for an image's registry. Most images need none, so an unreadable one is only a warning. */
+    String login(String image) {
+        try {
+            return logins.headerFor(image);
+        } catch (IOException e) {
+            progress("WARNING: continuing without registry logins: " + e.getMessage());
+            logins = RegistryLogins.NONE;
+            return "";
+        }
     }
 
     /** Lists the cluster's services, to resolve names among them. */

@@ -9,7 +9,6 @@ import io.skep.compose.deploy.ComposeAdjustments;
 import io.skep.compose.deploy.ComposeDeployer;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.DeployedService;
-import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.PullPolicy;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.ShippingOptions;
@@ -177,12 +176,8 @@ final class ProjectDeployment {
     private StackPlan buildAndPlan(StackModel stack, boolean prune, Diagnostics diagnostics)
             throws IOException, InterruptedException {
 
-        DeployOptions options = new DeployOptions(
-                        prune,
-                        DeployOptions.Resolve.CHANGED,
-                        new DockerLogins(session.terminal().environment()),
-                        shipping())
-                .keepingImages(pull);
+        DeployOptions options =
+                new DeployOptions(prune, DeployOptions.Resolve.CHANGED, session::login, shipping()).keepingImages(pull);
         return new StackPlanner(session.api(), stack, options, diagnostics)
                 .plan(new ComposeBuilds(session, quietBuild, diagnostics).provide(stack, build, pull));
     }

@@ -111,6 +111,11 @@ public final class ComposeDeployer {
      */
     public void submit(Collection<String> rerun) throws IOException, InterruptedException {
         PlannedStates.requireSupported(plan, features);
+        plan.changedServices().stream()
+                .map(ServiceStep::change)
+                .filter(ComposeDeployer::restartsForFiles)
+                .forEach(change -> progress.accept(
+                        "Service " + change.name() + " gets new containers, because a mounted file has changed"));
         StackPlan left = plan;
         if (!plan.changesServices()) {
             for (ServiceStep step : plan.services()) {
@@ -138,6 +143,12 @@ public final class ComposeDeployer {
                     watch -> awaitApplied(watch, limits));
         }
         submitting = false;
+    }
+
+    /** Compose restarts nothing for a file, secret or config. */
+    private static boolean restartsForFiles(StackChange change) {
+        return !change.restartedTasks().isEmpty()
+                && change.fields().stream().anyMatch(field -> field.path().matches("(Secrets|Configs)?[./].*"));
     }
 
     /** Carries out the plan as a safe update instead, and waits for its verdict. */

@@ -1,10 +1,5 @@
 package io.skep.cli.compose;
 
-import io.skep.cli.service.ServiceOrder;
-import io.skep.cli.service.ServiceTarget;
-import io.skep.common.JsonView;
-import io.skep.compose.deploy.RestartPlanner;
-import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.file.ComposeProject;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,16 +39,7 @@ final class ComposeRestartCommand extends ComposeVerb {
     int run(ComposeSession session) throws IOException, InterruptedException {
         List<String> keys =
                 noDependents || names.isEmpty() || !session.hasFiles() ? names : withDependents(session.project(names));
-        SelectedServices services = SelectedServices.of(session, keys);
-        ProjectDeployment deployment = session.deployment(keys);
-        deployment.dependencies(false);
-        StackPlan edits = services.project() == null ? null : editedFiles(session, deployment, services.created());
-        if (edits == null) {
-            new ProjectStart(session, services, timeout, 0).restart();
-        } else {
-            deployment.timeouts(null, timeout);
-            deployment.deploy(edits, false);
-        }
+        new ProjectStart(session, keys, SelectedServices.of(session, keys), timeout, 0).restart();
         return 0;
     }
 
@@ -71,26 +57,5 @@ final class ComposeRestartCommand extends ComposeVerb {
             });
         }
         return keys;
-    }
-
-    private static @Nullable StackPlan editedFiles(
-            ComposeSession session, ProjectDeployment deployment, List<ServiceTarget> services)
-            throws IOException, InterruptedException {
-        List<JsonView> deployed = ServiceOrder.stages(services).stream()
-                .flatMap(List::stream)
-                .map(ServiceTarget::service)
-                .toList();
-        if (deployed.stream().noneMatch(RestartPlanner::hasFiles)) {
-            return null;
-        }
-        return session.report(
-                        false,
-                        diagnostics -> RestartPlanner.plan(
-                                session.api(),
-                                deployment.model(diagnostics),
-                                deployed,
-                                deployment.shipping(),
-                                diagnostics))
-                .orElse(null);
     }
 }

@@ -44,7 +44,7 @@ final class ComposeStartCommand extends ComposeVerb {
                     + String.join(" ", names));
         }
         services = services.with(ServiceOrder.withDependencies(services.selected(), services.all()));
-        new ProjectStart(session, services, null, timeoutSeconds).start(wait);
+        new ProjectStart(session, names, services, null, timeoutSeconds).start(wait);
         return 0;
     }
 }

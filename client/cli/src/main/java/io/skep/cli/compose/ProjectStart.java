@@ -6,13 +6,17 @@ import io.skep.cli.service.ServiceOrder;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.cli.service.TaskProgress;
 import io.skep.cli.service.TaskWaitOptions;
+import io.skep.common.JsonView;
 import io.skep.compose.deploy.DependencyEntry;
 import io.skep.compose.deploy.DeployedService;
+import io.skep.compose.deploy.RestartPlanner;
+import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.deploy.StartWatch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -22,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ProjectStart {
     private final ComposeSession session;
     private final ProjectLifecycle lifecycle;
+    private final ProjectDeployment deployment;
     private final SelectedServices services;
     private final List<ListedContainer> before;
     private final int timeoutSeconds;
@@ -31,20 +36,24 @@ final class ProjectStart {
     private final @Nullable StartWatch watch;
 
     /** @param timeoutSeconds 0 for no limit */
-    ProjectStart(ComposeSession session, SelectedServices services, @Nullable Integer graceSeconds, int timeoutSeconds)
+    ProjectStart(
+            ComposeSession session,
+            List<String> keys,
+            SelectedServices services,
+            @Nullable Integer graceSeconds,
+            int timeoutSeconds)
             throws IOException {
         this.session = session;
         this.lifecycle = new ProjectLifecycle(session, graceSeconds);
         this.services = services;
         this.before = services.containers(session);
         this.timeoutSeconds = timeoutSeconds;
+        this.deployment = session.deployment(keys);
+        Duration timeout = timeoutSeconds > 0 ? Duration.ofSeconds(timeoutSeconds) : null;
+        deployment.timeouts(timeout, graceSeconds);
         if (session.api().features().allDeployments()) {
             watch = new StartWatch(
-                    session.api(),
-                    session.name(),
-                    timeoutSeconds > 0 ? Duration.ofSeconds(timeoutSeconds) : null,
-                    session.terminal().clock(),
-                    session::progress);
+                    session.api(), session.name(), timeout, session.terminal().clock(), session::progress);
         } else {
             watch = null;
             session.api().list("tasks", session.name()).forEach(task -> earlierTasks.add(task.text("ID")));
@@ -53,24 +62,52 @@ final class ProjectStart {
 
     /** Starts the services that do not run. The leader holds each task until its dependencies are up. */
     void start(boolean untilHealthy) throws IOException, InterruptedException {
-        for (List<ServiceTarget> stage : ServiceOrder.stages(services.created())) {
-            for (ServiceTarget service : stage) {
-                change(service, ProjectLifecycle.hasExited(service, before));
+        List<ServiceTarget> idle = inOrder().stream()
+                .filter(each -> each.service().flag("Stopped") || ProjectLifecycle.hasExited(each, before))
+                .toList();
+        if (!startWithEditedFiles(idle)) {
+            for (ServiceTarget service : idle) {
+                replace(service);
             }
         }
         await(services.created(), untilHealthy);
     }
 
     void restart() throws IOException, InterruptedException {
+        if (startWithEditedFiles(inOrder())) {
+            return;
+        }
         for (List<ServiceTarget> stage : ServiceOrder.stages(services.created())) {
             for (ServiceTarget service : stage) {
-                change(service, true);
+                replace(service);
             }
             await(stage, false);
         }
     }
 
-    private void change(ServiceTarget service, boolean replace) throws IOException {
+    private List<ServiceTarget> inOrder() {
+        return ServiceOrder.stages(services.created()).stream()
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Returns false, and changes nothing, unless a mounted file of one of these services was edited. */
+    private boolean startWithEditedFiles(List<ServiceTarget> started) throws IOException, InterruptedException {
+        List<JsonView> deployed = started.stream().map(ServiceTarget::service).toList();
+        if (services.project() == null || deployed.stream().noneMatch(RestartPlanner::hasFiles)) {
+            return false;
+        }
+        Optional<StackPlan> plan = session.report(
+                false,
+                diagnostics -> RestartPlanner.plan(
+                        session.api(), deployment.model(diagnostics), deployed, deployment.shipping(), diagnostics));
+        if (plan.isPresent()) {
+            deployment.deploy(plan.get(), false);
+        }
+        return plan.isPresent();
+    }
+
+    private void replace(ServiceTarget service) throws IOException {
         boolean stopped = service.service().flag("Stopped");
         if (stopped) {
             lifecycle.send(ServiceRoutes.START, "start", service);
@@ -79,7 +116,7 @@ final class ProjectStart {
         boolean succeeded = service.service().has("JobStatus")
                 && ProjectLifecycle.replicas(before, service.name()).stream()
                         .allMatch(each -> DeployedService.state(each.task()).equals("complete"));
-        if (replace && (!stopped || succeeded)) {
+        if (!stopped || succeeded) {
             lifecycle.send(ServiceRoutes.RESTART, "restart", service);
         }
     }

@@ -171,6 +171,7 @@ public abstract class LifecycleCommand extends ApiCommand {
         @Override
         void change(ApiClient api, List<ServiceTarget> selected, List<ServiceTarget> all)
                 throws IOException, InterruptedException {
+            noteDifferences(api, selected);
             // The leader holds each task until its dependencies are up.
             apply(
                     api,

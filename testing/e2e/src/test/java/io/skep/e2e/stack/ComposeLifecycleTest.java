@@ -134,6 +134,10 @@ class ComposeLifecycleTest {
         site.compose("restart").expect();
         assertThat(site.exec("web", "echo $(cat /a /pages/b /state/c /run/secrets/token) $(cat /inline) $COLOUR"))
                 .isEqualTo("2222 red red");
+        site.compose("stop").expect();
+        site.write("pages/b", "3");
+        site.compose("start").expect();
+        assertThat(site.exec("web", "echo $(cat /pages/b) $COLOUR")).isEqualTo("3 red");
         site.edit("blue", "red");
         assertThat(site.compose("--dry-run up -d").err()).doesNotContain("Would");
     }

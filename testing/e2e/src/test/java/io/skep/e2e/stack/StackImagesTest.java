@@ -156,6 +156,8 @@ class StackImagesTest {
     void anOperatorPullsAndChoosesAPolicy() throws IOException {
         stack = "team";
         manager.skep("access", "socket", stack, "--stack", stack).expect();
+        manager.skep("access", "grant", "socket:team", "operator", "--stack", stack)
+                .expect();
         String socket = "--host=unix://" + manager.directory().resolve("data/sockets/team/docker.sock");
         edit(publish("release", "one", 0), 1);
         assertThat(compose("up", socket, "-d", "--pull", "never").expectFailure())

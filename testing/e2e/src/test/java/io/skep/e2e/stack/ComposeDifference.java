@@ -20,11 +20,12 @@ record ComposeDifference(String seat, String step, String fact, String expected,
                 .toList();
     }
 
-    /** Whether later steps would start from different states. */
+    /** Whether it would change the course of later steps. */
     boolean lasts() {
         return !fact.equals(STATUS)
                 && !fact.equals(OUTPUT)
                 && !fact.endsWith(" restarted")
+                && !fact.equals(ShopState.FILE)
                 && !fact.equals(ShopState.DIRECTORY);
     }
 

@@ -81,7 +81,7 @@ final class ComposeLab implements AutoCloseable {
             Files.copy(host.log(), directory.resolve(host.name() + ".log"), StandardCopyOption.REPLACE_EXISTING);
         }
         for (ComposeSeat seat : seats) {
-            Files.writeString(directory.resolve(seat.name() + ".txt"), seat.transcript());
+            Files.copy(seat.transcript(), directory.resolve(seat.name() + ".txt"), StandardCopyOption.REPLACE_EXISTING);
         }
     }
 

@@ -123,7 +123,9 @@ final class ComposeRound {
                 ComposeLab.log("DIFFERENCE: " + unlisted.getLast() + "\n"
                         + result.err().indent(4).stripTrailing());
             }
-            if (differences.stream().anyMatch(ComposeDifference::lasts)) {
+            if (differences.stream().anyMatch(ComposeDifference::lasts)
+                    || unexpected.stream()
+                            .anyMatch(difference -> difference.fact().equals(ShopState.FILE))) {
                 ComposeLab.log("  the " + player.seat.name() + " leaves the round");
                 player.seat.type(project, "docker stack ps \"$PROJECT\"; docker stack history \"$PROJECT\"");
                 players.remove(i);

@@ -9,10 +9,12 @@ import io.skep.e2e.lab.LabRegistry;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -39,7 +41,6 @@ final class ComposeSeat {
     private final LabRegistry registry;
     private final List<LabHost> hosts;
     private final Path home;
-    private final StringBuilder transcript = new StringBuilder();
 
     ComposeSeat(String name, Lab lab, LabRegistry registry, List<LabHost> hosts) throws IOException {
         this.name = name;
@@ -47,6 +48,7 @@ final class ComposeSeat {
         this.registry = registry;
         this.hosts = hosts;
         this.home = Files.createDirectories(hosts.getFirst().directory().resolve("home"));
+        Files.writeString(transcript(), "");
     }
 
     /** Starts the engines; each skepd through the command {@code within}. */
@@ -82,8 +84,9 @@ final class ComposeSeat {
         return home.resolve(project);
     }
 
-    String transcript() {
-        return transcript.toString();
+    /** Returns the file with the commands and what they printed. */
+    Path transcript() {
+        return lab.state().resolve(name + ".txt");
     }
 
     void create(String project, String template) {
@@ -131,7 +134,7 @@ final class ComposeSeat {
         command.addAll(List.of(". \"$0\"; cd \"$HOME/$PROJECT\" || exit; " + line, ComposeLab.DATA + "/prelude"));
         Instant start = Instant.now();
         Shell.Result result = Shell.run(timeout.plus(KILL_TIMEOUT), environment, command);
-        transcript.append("%s %s$ %s\n%s%s[exit status %d after %d ms]\n"
+        transcribe("%s %s$ %s\n%s%s[exit status %d after %d ms]\n"
                 .formatted(
                         start.truncatedTo(ChronoUnit.SECONDS),
                         project,
@@ -141,6 +144,14 @@ final class ComposeSeat {
                         result.status(),
                         Duration.between(start, Instant.now()).toMillis()));
         return result;
+    }
+
+    private void transcribe(String text) {
+        try {
+            Files.writeString(transcript(), text, StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Returns the version with which the app answers a client on the LAN; empty if it does not. */

@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -26,6 +27,8 @@ record ShopState(
         Map<String, String> facts, Map<String, String> starts, boolean settled, boolean crashing, boolean exited) {
     static final ShopState EMPTY = new ShopState(Map.of(), Map.of(), true, false, false);
     static final String DIRECTORY = "the project's ./files";
+    static final String FILE = "web file";
+    static final String WITH_EDIT = "with the edited file";
 
     private static final Set<String> SERVICES = Set.of("web", "db", "worker");
 
@@ -88,6 +91,9 @@ record ShopState(
                 all.put(service + " restarted", String.valueOf(!start.equals(before.starts.get(service))));
             }
         });
+        if (!Objects.equals(facts.get(FILE), before.facts.get(FILE))) {
+            all.replace("web restarted", WITH_EDIT);
+        }
         return all;
     }
 

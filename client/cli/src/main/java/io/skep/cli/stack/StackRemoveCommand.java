@@ -53,6 +53,7 @@ final class StackRemoveCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "NAME",
+            arity = "0..*",
             description = "Name of a stack (default: the one that deploy takes from the files in this directory)")
     private List<String> names = new ArrayList<>();
 

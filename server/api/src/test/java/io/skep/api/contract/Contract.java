@@ -73,10 +73,17 @@ public final class Contract {
                 missing.add(subject.name());
             } else {
                 subject.facts().stream()
-                        .filter(fact -> !facts.contains(fact))
+                        .filter(fact -> !facts.contains(fact) && !isRelaxed(fact, facts))
                         .forEach(fact -> missing.add(subject.name() + ": " + fact));
             }
         }
         return missing;
+    }
+
+    /** A command whose only required argument has become optional still accepts every earlier call. */
+    private static boolean isRelaxed(String fact, Set<String> later) {
+        return fact.equals("requires [argument 0]")
+                ? later.contains("requires []")
+                : fact.startsWith("argument 0 ") && later.contains(fact.replace("arity 1..*", "arity 0..*"));
     }
 }

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 
 class PublicNamesTest {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
@@ -35,6 +36,27 @@ class PublicNamesTest {
                 .containsExactly("up: --port integer, arity 1");
         assertThat(released.missingFrom(command(port().required(true)))).containsExactly("up: requires []");
         assertThat(released.missingFrom(new Contract())).containsExactly("up");
+    }
+
+    @Test
+    void anArgumentMayBecomeOptionalButNotRequired() {
+        assertThat(withNames("1..*").missingFrom(withNames("0..*"))).isEmpty();
+        assertThat(withNames("0..*").missingFrom(withNames("1..*"))).contains("up: requires []");
+        assertThat(withNames("1..*").missingFrom(command()))
+                .containsExactly("up: argument 0 string, arity 1..*, repeatable");
+    }
+
+    private static Contract withNames(String arity) {
+        CommandSpec command = CommandSpec.create()
+                .addPositional(PositionalParamSpec.builder()
+                        .index("0..*")
+                        .type(String[].class)
+                        .arity(arity)
+                        .required(arity.startsWith("1"))
+                        .build());
+        Contract contract = new Contract();
+        CommandFacts.add(contract, "up", new CommandLine(command));
+        return contract;
     }
 
     private static OptionSpec.Builder port() {

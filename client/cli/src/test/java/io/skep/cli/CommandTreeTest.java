@@ -109,6 +109,7 @@ class CommandTreeTest {
             "stack rm",
             "stack rollback",
             "volume adopt",
+            "volume create",
             "volume download",
             "volume export",
             "volume import",

@@ -31,7 +31,7 @@ public final class ProjectBinds {
     /** Returns the binds of a spec that are paths of its project. */
     static List<Mount> of(TaskSpec spec, Annotations service) {
         return spec.getContainer().getMountsList().stream()
-                .filter(mount -> mount.getType() == Mount.Type.BIND
+                .filter(mount -> isOnHost(mount)
                         && !MountLabels.projectDirectory(service.getLabelsMap(), mount.getTarget())
                                 .isEmpty())
                 .toList();
@@ -60,7 +60,7 @@ public final class ProjectBinds {
                 if (!MountData.of(used.mount()).isAt(mount.getTarget())) {
                     continue;
                 }
-                if (mount.getType() == Mount.Type.BIND
+                if (isOnHost(mount.build())
                         && MountLabels.normalized(mount.getSource())
                                 .equals(used.mount().getSource())) {
                     carry(used, mount, spec);
@@ -76,6 +76,12 @@ public final class ProjectBinds {
             }
         }
         return spec.build();
+    }
+
+    /** A project may also have a socket. */
+    private static boolean isOnHost(Mount mount) {
+        MountData data = MountData.of(mount);
+        return data instanceof MountData.SystemFile || (data instanceof MountData.HostPath host && host.isBind());
     }
 
     private static List<Used> mounted(ServiceSpec spec) {
@@ -139,7 +145,7 @@ public final class ProjectBinds {
         return !mount.getReadonly()
                 && !used.mount().getReadonly()
                 && (mount.getVolumeOptions().containsLabels(SkepLabel.FILES.key())
-                        || (mount.getType() == Mount.Type.BIND
+                        || (isOnHost(mount)
                                 && !given.getAnnotations().containsLabels(SkepLabel.COMPOSE.key())
                                 && (ending.equals("/")
                                         || MountLabels.normalized(mount.getSource())

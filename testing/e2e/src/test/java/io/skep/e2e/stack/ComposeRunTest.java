@@ -44,6 +44,7 @@ class ComposeRunTest {
                 deploy: {placement: {constraints: [node.role==worker]}}
               tool: {<<: *app, profiles: [tools], volumes: ['notes:/notes']}
               slow: {<<: *app, profiles: [slow], command: sleep 999, healthcheck: {test: 'false', interval: 1h}}
+              built: {build: ./built, profiles: [built]}
               once: {<<: *app, profiles: [once], command: 'echo ${WORD:-first}', restart: 'no'}
             volumes: {data: , rows: , notes: }
             secrets: {token: {file: token}}
@@ -98,6 +99,18 @@ class ComposeRunTest {
         assertThat(manager.docker("exec", "shop_web.1", "cat", "/run/secrets/token")
                         .expect())
                 .isEqualTo("new");
+    }
+
+    @Test
+    void buildsAnImageThatIsMissingOrAskedFor() {
+        Shell.Result runs = sh("""
+                mkdir built
+                for flag in --rm --no-deps --build; do
+                    printf 'FROM bb:1\\nENV FLAG=%s' $flag >built/Dockerfile
+                    skep compose run $flag built sh -c 'echo $FLAG'
+                done
+                """);
+        assertThat(runs.lines()).containsExactly("--rm", "--rm", "--build");
     }
 
     @Test

@@ -123,7 +123,10 @@ public final class Lab implements AutoCloseable {
                 .toList();
     }
 
-    /** Writes the image that services of tests run, under the names {@code bb:1} and {@code bb:2}. Hosts that start in parallel may all ask for it. */
+    /**
+     * Writes the image that services of tests run, under the names {@code bb:1} and {@code bb:2}. Hosts that start in
+     * parallel may all ask for it.
+     */
     public synchronized Path image() {
         Path file = state.resolve("image.tar");
         if (!Files.exists(file)) {

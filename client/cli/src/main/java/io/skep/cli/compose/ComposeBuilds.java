@@ -85,9 +85,21 @@ final class ComposeBuilds {
                 session.progress("The registry does not provide " + image + ": " + e.getMessage());
             }
         }
-        // A build sets both tags, and skep stack deploy uses the first.
-        return named.map(
-                image -> built.filter(own -> digest(own).equals(digest(image))).orElse(image));
+        if (named.isEmpty() || built.isEmpty()) {
+            return named;
+        }
+        // A build sets both tags. The service is deployed under the first, which therefore also reflects a rollback.
+        String digest = digest(named.get());
+        return digest.equals(digest(built.get())) || digest.equals(lastBuild(service)) ? built : named;
+    }
+
+    /** Returns the digest of the service's last build on this manager; empty if there is none that the user may see. */
+    private String lastBuild(StackModel.Service service) throws IOException {
+        try {
+            return session.api().get("/images/" + builds.tag(service) + "/json").text("Descriptor", "digest");
+        } catch (ApiStatusException e) {
+            return "";
+        }
     }
 
     private Optional<ServiceImage> kept(StackModel.Service service, String image) throws IOException {

@@ -174,6 +174,10 @@ class ComposeUpTest {
         assertThat(node.skep("stack", "diff", "--build", "--project-directory=" + directory())
                         .expect())
                 .contains("up to date");
+        node.skep("stack", "rollback", "built").expect();
+        String earlier = containers("");
+        compose("up -d").expect();
+        assertThat(containers("")).isEqualTo(earlier);
     }
 
     private void project(String project, String services) throws IOException {

@@ -135,6 +135,9 @@ final class LateVerdicts implements Loop {
             if (next.getUnjudgedCount() < update.getUnjudgedCount()) {
                 transaction.put(Kind.STACK_UPDATE, next.build());
             }
+        } else if (all.stream().anyMatch(service -> wasStoppedSince(update, service))) {
+            // Many files do not declare their dependencies. The start of that service causes the next check.
+            return;
         } else if (problem.fatal() || leader.exceeds(trial, health.timeout(all), now)) {
             next.setFailedService(problem.service())
                     .setFailedTaskId(problem.taskId())
@@ -146,6 +149,11 @@ final class LateVerdicts implements Loop {
         } else {
             checkAt = now.plus(RECHECK);
         }
+    }
+
+    private static boolean wasStoppedSince(StackUpdate update, Service service) {
+        Service before = UpdateRecords.byName(update.getPreviousList()).get(DisplayFormat.serviceName(service));
+        return service.getStopped() && (before == null ? !service.getDown() : !before.getStopped());
     }
 
     @Override

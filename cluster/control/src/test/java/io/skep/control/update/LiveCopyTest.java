@@ -263,6 +263,17 @@ final class LiveCopyTest {
     }
 
     @Test
+    void noVersionIsBlamedWhileItsOwnerHasStoppedAnotherService() {
+        up(BROKEN);
+        reach(Phase.STARTING);
+        change("db", Action.STOP);
+        pass(60);
+        assertThat(update().getPhase()).isEqualTo(Phase.SUPERSEDED);
+        change("db", Action.START);
+        reach(Phase.FAILED);
+    }
+
+    @Test
     void aGoodLateVerdictIsFinal() {
         up("app:2");
         reach(Phase.STARTING);

@@ -79,7 +79,7 @@ final class VolumeListCommand implements Callable<Integer> {
         JsonView listing = daemon.api()
                 .json(VolumeRoutes.LIST.at().withQuery(new ClusterVolumeList.Query(all, !noSize && !quiet)));
         Map<String, @Nullable Object> filtered = new LinkedHashMap<>(listing.fields());
-        filtered.put(
+        filtered.replace(
                 "Volumes",
                 listing.list("Volumes").stream()
                         .filter(wanted)

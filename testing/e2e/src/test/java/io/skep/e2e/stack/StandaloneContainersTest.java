@@ -91,8 +91,8 @@ class StandaloneContainersTest {
                 () -> manager.skep("status").out(),
                 text -> !text.contains("Docker Compose"));
         deploy(file).expect();
-        assertThat(manager.skep("exec", "shop_app", "cat", "/data/starts").lines())
-                .hasSize(2);
+        assertThat(worker.directory().resolve("data/engine/volumes/shop_data/_data/starts"))
+                .hasContent("start\nstart");
 
         compose(file, "up", "-d");
         Await.untilContains(() -> manager.skep("status").out(), "beside the stack of that name");

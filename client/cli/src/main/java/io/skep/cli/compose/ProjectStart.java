@@ -64,13 +64,32 @@ final class ProjectStart {
     void start(boolean untilHealthy) throws IOException, InterruptedException {
         List<ServiceTarget> idle = inOrder().stream()
                 .filter(each -> each.service().flag("Stopped") || ProjectLifecycle.hasExited(each, before))
+                .filter(each -> missingDependency(each).isEmpty())
                 .toList();
         if (!startWithEditedFiles(idle)) {
             for (ServiceTarget service : idle) {
                 replace(service);
             }
         }
+        for (ServiceTarget service : services.created()) {
+            Optional<String> missing = missingDependency(service);
+            if (missing.isPresent()) {
+                throw new IOException("failed to start " + service.shortName() + ": its dependency " + missing.get()
+                        + " has no container; run: skep compose up -d");
+            }
+        }
         await(services.created(), untilHealthy);
+    }
+
+    /** Returns a service that is down, although this one needs it healthy or completed. */
+    private Optional<String> missingDependency(ServiceTarget service) {
+        return DependencyEntry.of(service.service().fields("Spec")).stream()
+                .filter(DependencyEntry::requiresReadiness)
+                .flatMap(entry ->
+                        services.all().stream().filter(each -> each.name().equals(entry.service())))
+                .filter(each -> each.service().flag("Down"))
+                .map(ServiceTarget::shortName)
+                .findFirst();
     }
 
     void restart() throws IOException, InterruptedException {

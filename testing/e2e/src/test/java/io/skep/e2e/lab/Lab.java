@@ -91,8 +91,10 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Adds a host that runs the newer Docker which {@code bin/test} fetched, beside Debian 12's on the other hosts. */
-    public LabHost addNewerDocker(int number) {
-        return add(number, "--root", newerDebian());
+    public LabHost addNewerDocker(int number, String... options) {
+        List<String> all = new ArrayList<>(List.of("--root", newerDebian()));
+        all.addAll(List.of(options));
+        return add(number, all.toArray(String[]::new));
     }
 
     /** Adds a host for Skep with the newer Debian's containerd 2, runc and nftables. */

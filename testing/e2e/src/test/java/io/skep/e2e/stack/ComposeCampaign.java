@@ -22,7 +22,9 @@ final class ComposeCampaign {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         System.setProperty("skep.newer.docker", arguments[0]);
         Path logs = ComposeLab.HOME.resolve("target/compose-compare/" + arguments[1]);
-        ComposeLab lab = new ComposeLab("ccmp");
+        // Deleting a disk is much faster than deleting the files of real images.
+        ComposeLab lab =
+                arguments[1].equals("upgrades") ? new ComposeLab("ccmp", "--disk", "16G") : new ComposeLab("ccmp");
         ComposeCampaign campaign = new ComposeCampaign(lab);
         try (lab) {
             if (arguments[1].equals("benchmark")) {

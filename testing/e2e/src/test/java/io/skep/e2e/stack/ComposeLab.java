@@ -25,11 +25,11 @@ final class ComposeLab implements AutoCloseable {
     private final List<ComposeSeat> seats;
 
     /** Creates the hosts, without their engines. */
-    ComposeLab(String name) throws IOException {
+    ComposeLab(String name, String... hostOptions) throws IOException {
         lab = new Lab(name);
-        LabHost docker = lab.addNewerDocker(1);
-        LabHost node = lab.add(2);
-        List<LabHost> cluster = List.of(lab.add(3), lab.add(4));
+        LabHost docker = lab.addNewerDocker(1, hostOptions);
+        LabHost node = lab.add(2, hostOptions);
+        List<LabHost> cluster = List.of(lab.add(3, hostOptions), lab.add(4, hostOptions));
         registry = new LabRegistry(lab);
         images = new ComposeImages(lab, registry);
         seats = List.of(

@@ -216,6 +216,19 @@ class ComposeLifecycleTest {
     }
 
     @Test
+    void startFailsIfARequiredDependencyWasRemoved() throws IOException {
+        Project mail = new Project("mail", """
+      db: {<<: *app, healthcheck: {test: 'true'}}
+      web: {<<: *app, depends_on: {db: {condition: service_healthy}}}
+    """);
+        mail.compose("create").expect();
+        mail.compose("rm -f db").expect();
+
+        assertThat(mail.compose("start").expectFailure()).contains("its dependency db has no container");
+        assertThat(mail.compose("ps -a --format {{.State}}").lines()).containsExactly("created");
+    }
+
+    @Test
     void aBareDownBesideAComposeFileAsksFirst() throws IOException {
         Project bare = new Project("bare", "");
         Path state = Files.createDirectory(lab.state().resolve("local"));

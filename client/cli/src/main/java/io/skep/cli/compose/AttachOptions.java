@@ -1,7 +1,6 @@
 package io.skep.cli.compose;
 
 import io.skep.compose.deploy.ServiceSelection;
-import io.skep.compose.file.ComposeNode;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -81,10 +80,7 @@ final class AttachOptions {
     /** @param named whether the command names the service, or none */
     boolean showsLogs(StackModel.Service service, boolean named) {
         String key = ServiceSelection.key(service);
-        ComposeNode attach = service.origin().get("attach");
         return !excluded.contains(key)
-                && (included.isEmpty()
-                        ? (named || dependencies) && (attach.flag() || !attach.isPresent())
-                        : included.contains(key));
+                && (included.isEmpty() ? (named || dependencies) && service.isAttached() : included.contains(key));
     }
 }

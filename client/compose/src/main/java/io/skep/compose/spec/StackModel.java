@@ -83,6 +83,12 @@ public record StackModel(
         public String image() {
             return origin.get("image").text();
         }
+
+        /** Returns whether {@code compose up} in the foreground shows its logs by default. */
+        public boolean isAttached() {
+            ComposeNode attach = origin.get("attach");
+            return attach.flag() || !attach.isPresent();
+        }
     }
 
     /**

@@ -37,6 +37,8 @@ class NothingIsDroppedTest {
             Map.entry("configs.*", Map.of("file", "file")));
 
     private static final Map<String, Object> VALUES = Map.of(
+            "services.*.attach",
+            false,
             "services.*.depends_on.*.required",
             false,
             "services.*.env_file.required",
@@ -98,7 +100,9 @@ class NothingIsDroppedTest {
             ComposeProject project =
                     TestProjects.load(YamlWriter.write(document), diagnostics, "file", "A='1'", "7", "B=2");
             StackModel stack = StackConverter.convert(project, RelativeBinds.CONFIG, diagnostics);
-            stack.services().forEach(service -> outcome.add(service.spec() + " " + service.build()));
+            stack.services()
+                    .forEach(service ->
+                            outcome.add(service.spec() + " " + service.build() + " " + service.isAttached()));
             stack.networks().forEach(network -> outcome.add(network.spec()));
             stack.data().forEach(data -> outcome.add(data.spec()));
         } catch (ComposeException e) {

@@ -39,6 +39,7 @@ final class MountDataTest {
             scratch space       | VOLUME  | ''               | ephemeral keep            | Anonymous disposable uncopied
             scratch space       | VOLUME  | cache            | ephemeral                 | Named disposable lasts uncopied
             scratch space       | VOLUME  | ''               | disposable                | Anonymous disposable uncopied
+            used in place       | BIND    | /srv/shop/data   | record=PINNED data        | HostPath PINNED lasts remembered
             host path           | BIND    | /srv/films       | rw                        | HostPath HOST lasts remembered
             host path           | BIND    | /srv/films       | record=PINNED backup      | HostPath PINNED lasts remembered
             host path           | BIND    | /srv/films       | off                       | HostPath HOST lasts remembered uncopied
@@ -101,6 +102,7 @@ final class MountDataTest {
                 case "keep" -> labels.putLabels("io.skep.volumes", "keep");
                 case "off" -> labels.putLabels("io.skep.backup", "off");
                 case "backup" -> labels.putLabels("io.skep.backup.mounts", "/data");
+                case "data" -> labels.putLabels("io.skep.data.mounts", "/data");
                 case "disposable" -> labels.putLabels("io.skep.backup.disposable", "/data/");
                 case "files" -> mount.getVolumeOptionsBuilder().putLabels("io.skep.files", "0123");
                 case "ephemeral", "replicated", "shared" ->

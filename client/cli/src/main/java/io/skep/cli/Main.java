@@ -161,6 +161,8 @@ public final class Main implements Runnable {
         all.put("notify", () -> NotifyCommand.commandLine(terminal));
         all.put("proxy", () -> ProxyCommand.commandLine(terminal));
         all.put("image", () -> ImageCommand.commandLine(terminal));
+        all.put("images", () -> ImageCommand.asImages(terminal));
+        all.put("pull", () -> ImageCommand.asPull(terminal));
         all.put("ps", () -> new CommandLine(new PsCommand(terminal)));
         all.put("registry", () -> RegistryCommand.commandLine(terminal));
         all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));

@@ -53,6 +53,13 @@ class ComposeCommandTest {
     }
 
     @Test
+    void namesOptionsWithoutEffect() {
+        assertThat(compose("--parallel 1 --compatibility config -q").err())
+                .contains("--parallel has no effect", "--compatibility has no effect");
+        assertThat(compose("--parallel 1 --progress quiet config -q")).isEqualTo(new CliRun(0, "", ""));
+    }
+
+    @Test
     void findsTheFilesInADirectoryAbove() {
         assertThat(CliRun.of("compose --project-directory " + project + "/pages config --services")
                         .out())

@@ -101,7 +101,9 @@ public final class ComposeCommand implements Runnable {
     }
 
     ComposeSession open(DaemonClient daemon) {
-        return new ComposeSession(raw, options, daemon);
+        ComposeSession session = new ComposeSession(raw, options, daemon);
+        session.differences().ofOptions(options);
+        return session;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.skep.cli.compose;
 
+import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.spec.StackModel;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,7 +26,10 @@ final class ComposeCreateCommand extends ComposeVerb {
     @Override
     int run(ComposeSession session) throws IOException, InterruptedException {
         ProjectDeployment deployment = options.deployment(session, false, false);
-        deployment.create(deployment.plan());
+        StackModel stack = session.report(true, deployment::model);
+        StackPlan plan = session.report(true, diagnostics -> deployment.plan(stack, diagnostics));
+        session.differences().ofCreation(stack, plan);
+        deployment.create(plan);
         return 0;
     }
 }

@@ -58,6 +58,7 @@ final class ComposeDownCommand extends ComposeVerb {
 
         List<ServiceTarget> orphans =
                 removeOrphans || session.isEnabled("COMPOSE_REMOVE_ORPHANS") ? services.orphans() : List.of();
+        session.differences().ofRemoval(services.containers(session), volumes);
         new ProjectLifecycle(session, timeout).takeDown(services.with(orphans).selected());
         for (ServiceTarget orphan : orphans) {
             session.progress((session.dryRun() ? "Would remove " : "Removing service ") + orphan.name());

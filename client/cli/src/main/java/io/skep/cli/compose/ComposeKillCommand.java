@@ -56,6 +56,7 @@ final class ComposeKillCommand extends ComposeVerb {
                         .distinct()
                         .toList()
                 : List.of();
+        session.differences().ofKill(stopped);
         ProjectLifecycle lifecycle = new ProjectLifecycle(session, 0);
         for (ServiceTarget service : stopped) {
             lifecycle.send(ServiceRoutes.STOP, "stop", service);

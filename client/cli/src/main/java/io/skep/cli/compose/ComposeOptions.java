@@ -89,8 +89,9 @@ final class ComposeOptions {
             names = "--parallel",
             paramLabel = "COUNT",
             description = "No effect: builds run one at a time, and each node limits its own downloads")
-    int unusedParallel;
+    @Nullable
+    Integer parallel;
 
     @Option(names = "--compatibility", description = "No effect: the keys under deploy always apply")
-    boolean unusedCompatibility;
+    boolean compatibility;
 }

@@ -66,14 +66,15 @@ final class ComposeRemoveCommand extends ComposeVerb {
             session.progress("No stopped containers");
             return 0;
         }
+        List<ListedContainer> removed = stopped.stream()
+                .flatMap(each -> ProjectLifecycle.replicas(containers, each.name()).stream())
+                .toList();
         session.terminal()
                 .out()
                 .println("Going to remove "
-                        + stopped.stream()
-                                .flatMap(each -> ProjectLifecycle.replicas(containers, each.name()).stream())
-                                .map(ListedContainer::name)
-                                .collect(Collectors.joining(", ")));
+                        + removed.stream().map(ListedContainer::name).collect(Collectors.joining(", ")));
         if (force || session.dryRun() || Confirmation.ask(session.terminal())) {
+            session.differences().ofRemoval(removed, volumes);
             lifecycle.takeDown(stopped);
             if (volumes) {
                 new ProjectVolumeRemoval(session, new SelectedServices(services.project(), services.all(), stopped))

@@ -6,6 +6,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.container.AddedMounts;
 import io.skep.cli.container.RunOptions;
 import io.skep.cli.engine.ApiObjects;
+import io.skep.cli.ps.ContainerListing;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.ComposeDeployer;
@@ -178,10 +179,12 @@ final class ComposeRunCommand extends ComposeVerb {
                 !remove,
                 useAliases,
                 List.copyOf(labels.keySet()));
-        if (!containerName.isEmpty() && !remove && !detach) {
-            session.progress(
-                    "WARNING: container " + containerName + " is removed when the command ends; --detach keeps it");
-        }
+        session.differences()
+                .ofRun(
+                        project.root().get("services").get(key),
+                        ProjectLifecycle.replicas(ContainerListing.ofStack(session.api(), plan.name()), step.name()),
+                        remove,
+                        detach);
         return options.run(terminal, session.api(), deployed(session, step), variant, command);
     }
 

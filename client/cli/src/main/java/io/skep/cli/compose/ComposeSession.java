@@ -129,9 +129,14 @@ final class ComposeSession implements AutoCloseable {
     <T> T report(boolean withNotes, StackFindings.Step<T> step) throws IOException, InterruptedException {
         return StackFindings.report(
                 terminal.err(),
-                finding -> (finding.severity() != Diagnostic.Severity.NOTE || (withNotes && !isQuiet()))
+                finding -> (finding.severity() != Diagnostic.Severity.NOTE
+                                || (withNotes && !isQuiet() && !isForStackDeploy(finding)))
                         && reported.add(finding),
                 step);
+    }
+
+    private static boolean isForStackDeploy(Diagnostic note) {
+        return note.key().matches(".*\\.depends_on\\..*\\.restart");
     }
 
     /** Returns the login for an image's registry. Most images need none, so an unreadable one is only a warning. */
@@ -164,6 +169,10 @@ final class ComposeSession implements AutoCloseable {
 
     boolean isEnabled(String variable) {
         return variable(variable).strip().matches("(?i)1|t|true|y");
+    }
+
+    DifferenceNotes differences() {
+        return new DifferenceNotes(this::progress);
     }
 
     boolean dryRun() {

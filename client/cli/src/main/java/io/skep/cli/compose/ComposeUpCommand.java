@@ -1,5 +1,7 @@
 package io.skep.cli.compose;
 
+import io.skep.compose.deploy.ComposeAdjustments;
+import io.skep.compose.deploy.DeployedService;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.StackBuilds;
 import io.skep.compose.deploy.StackPlan;
@@ -92,7 +94,11 @@ final class ComposeUpCommand extends ComposeVerb {
         StackModel stack = session.report(true, deployment::model);
         attach.checkServices(stack);
         StackPlan plan = session.report(true, diagnostics -> deployment.plan(stack, diagnostics));
+        if (!attached) {
+            session.differences().ofCreation(stack, plan);
+        }
         if (renewsVolumes) {
+            session.differences().ofRenewedVolumes();
             plan = renewVolumes(session, deployment, stack, plan);
         }
         if (attached) {
@@ -104,6 +110,11 @@ final class ComposeUpCommand extends ComposeVerb {
             deployment.upSafely(plan);
         } else {
             deployment.up(plan, wait);
+            if (wait && !session.dryRun()) {
+                session.differences()
+                        .ofWait(new ComposeAdjustments(DeployedService.list(session.api(), plan.name()))
+                                .completed(plan));
+            }
         }
         return 0;
     }

@@ -158,9 +158,10 @@ final class ProjectDeployment {
             return adjustments.withExisting(
                     buildAndPlan(adjustments.withoutExisting(wanted), prune, diagnostics), wanted);
         }
-        return adjustments.recreating(
+        StackPlan plan = adjustments.recreating(
                 buildAndPlan(wanted, prune, diagnostics),
                 forced(stack).map(StackModel.Service::name).toList());
+        return adjustments.restartingDependents(plan, stack);
     }
 
     /** Returns the services that get new containers even if they have not changed. */

@@ -66,6 +66,7 @@ final class ProjectStart {
                 .filter(each -> each.service().flag("Stopped") || ProjectLifecycle.hasExited(each, before))
                 .filter(each -> missingDependency(each).isEmpty())
                 .toList();
+        noteReplacement(idle);
         if (!startWithEditedFiles(idle)) {
             for (ServiceTarget service : idle) {
                 replace(service);
@@ -93,6 +94,7 @@ final class ProjectStart {
     }
 
     void restart() throws IOException, InterruptedException {
+        noteReplacement(inOrder());
         if (startWithEditedFiles(inOrder())) {
             return;
         }
@@ -102,6 +104,12 @@ final class ProjectStart {
             }
             await(stage, false);
         }
+    }
+
+    private void noteReplacement(List<ServiceTarget> started) {
+        session.differences()
+                .ofReplacement(
+                        started.stream().flatMap(each -> ProjectLifecycle.replicas(before, each.name()).stream()));
     }
 
     private List<ServiceTarget> inOrder() {

@@ -126,7 +126,8 @@ public record ListedContainer(JsonView service, long slot, JsonView task, JsonVi
         return labels;
     }
 
-    List<String> mounts() {
+    /** Returns the name of each volume, and the source of each other mount. */
+    public List<String> mounts() {
         return summary.list("Mounts").stream()
                 .map(mount -> firstOf(mount.text("Name"), mount.text("Source")))
                 .toList();

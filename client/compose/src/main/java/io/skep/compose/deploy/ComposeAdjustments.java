@@ -112,6 +112,25 @@ public final class ComposeAdjustments {
                 .toList());
     }
 
+    /** Also replaces the tasks of the services that depend on a replaced one with {@code restart: true}. */
+    public StackPlan restartingDependents(StackPlan plan, StackModel stack) {
+        Set<String> replaced = plan.services().stream()
+                .filter(step -> !step.change().restartedTasks().isEmpty())
+                .map(ServiceStep::name)
+                .collect(Collectors.toSet());
+        List<String> keys = stack.services().stream()
+                .filter(service -> replaced.contains(service.name()))
+                .map(ServiceSelection::key)
+                .toList();
+        return recreating(
+                plan,
+                stack.services().stream()
+                        .filter(service -> !replaced.contains(service.name())
+                                && keys.stream().anyMatch(service::restartsWith))
+                        .map(StackModel.Service::name)
+                        .toList());
+    }
+
     private ServiceStep recreated(ServiceStep step) {
         DeployedService current = deployed.get(step.name());
         if (current == null || step.currentState() == RunState.DOWN) {
@@ -137,6 +156,17 @@ public final class ComposeAdjustments {
         return plan.services().stream()
                 .filter(this::hasExited)
                 .map(ServiceStep::name)
+                .toList();
+    }
+
+    /** Returns the services that have exited with 0 for good, although they are no jobs. */
+    public List<String> completed(StackPlan plan) {
+        return plan.services().stream()
+                .map(ServiceStep::name)
+                .filter(name -> {
+                    DeployedService service = deployed.get(name);
+                    return service != null && !service.isJob() && hasTask(service, "complete");
+                })
                 .toList();
     }
 

@@ -66,6 +66,11 @@ public final class ComposeDeployer {
                 start != null, false, given ? Objects.requireNonNull(timeout) : verdict, clock, this::status);
     }
 
+    /** Returns the line of progress for something that Docker Compose does otherwise. */
+    public static String differenceNote(String text) {
+        return "Note: unlike in Docker Compose, " + text;
+    }
+
     public void hideDownloads() {
         hidesDownloads = true;
     }

@@ -39,9 +39,11 @@ public final class StartWatch {
     private final InstantSource clock;
     private final @Nullable Duration timeout;
     private final ServiceWaiter waiter;
+    private final Consumer<String> progress;
     private final String since;
     private final Map<String, Instant> runningSince = new HashMap<>();
     private @Nullable Instant deadline;
+    private boolean outwaitsRetries;
 
     /** @param timeout if null, the wait ends when a health check has used up its retries */
     public StartWatch(
@@ -51,6 +53,7 @@ public final class StartWatch {
         this.stack = stack;
         this.clock = clock;
         this.timeout = timeout;
+        this.progress = progress;
         this.waiter = new ServiceWaiter(
                 api, stack, new StackDeployer.Waiting(true, false, StackDeployer.TIMEOUT_MAX, clock, progress));
         this.since = waiter.report(List.of()).since();
@@ -133,7 +136,7 @@ public final class StartWatch {
                     + "; nothing was stopped, and the start continues in the cluster: see skep status");
         }
         List<String> checked = awaited.stream().filter(healthy::contains).toList();
-        if (timeout != null || checked.isEmpty()) {
+        if (outwaitsRetries || checked.isEmpty()) {
             return;
         }
         String tasks = "/tasks"
@@ -142,13 +145,19 @@ public final class StartWatch {
         for (JsonView task : outage.attempt(() -> api.list(tasks)).orElse(List.of())) {
             if (task.text("Status", "WaitingReason").equals(JsonEnums.name(WaitingReason.HEALTH_CHECK))) {
                 String name = api.get("/services/" + task.text("ServiceID")).text("Spec", "Name");
+                if (timeout != null) {
+                    outwaitsRetries = true;
+                    progress.accept(ComposeDeployer.differenceNote(
+                            "the wait goes on until --wait-timeout, although " + name + " is unhealthy"));
+                    return;
+                }
                 String id = task.text("ID");
                 throw new DeployFailedException(
                         "start",
                         stack,
                         List.of(new DeployFailedException.Failure(
                                 name, "unhealthy: " + task.text("Status", "Err"), false, null, id, waiter.log(id))),
-                        "it keeps running, and --wait-timeout waits longer than its health check's retries");
+                        "it keeps running, and its dependents start once it is healthy; --wait-timeout waits longer than its health check's retries");
             }
         }
     }

@@ -84,6 +84,11 @@ public record StackModel(
             return origin.get("image").text();
         }
 
+        /** Returns whether {@code compose up} restarts it when it replaces the service with this key. */
+        public boolean restartsWith(String key) {
+            return origin.get("depends_on").get(key).get("restart").flag();
+        }
+
         /** Returns whether {@code compose up} in the foreground shows its logs by default. */
         public boolean isAttached() {
             ComposeNode attach = origin.get("attach");

@@ -86,9 +86,16 @@ final class BoundPortRules {
             if (own.getOrDefault(theirs.key(), List.of()).stream().anyMatch(theirs::conflictsWith)) {
                 throw invalid("port '" + theirs.port().getPublishedPort() + "' is already in use by service '"
                         + other.getSpec().getAnnotations().getName() + "' (" + other.getId() + ") as "
-                        + theirs.kind());
+                        + theirs.kind() + adviceIfStopped(other));
             }
         }
+    }
+
+    /** Completes the error for a port in use. Under Docker Compose, a stopped container would not hold it. */
+    static String adviceIfStopped(Service holder) {
+        return holder.getStopped()
+                ? "; a stopped service keeps its ports, so remove it, or run skep compose down in its project"
+                : "";
     }
 
     private static List<Use> uses(ServiceSpec spec, List<PortConfig> endpointPorts) {

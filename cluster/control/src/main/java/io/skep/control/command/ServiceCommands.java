@@ -323,7 +323,8 @@ final class ServiceCommands {
                     Code.INVALID_ARGUMENT,
                     "port '" + ours.getPublishedPort() + "' is already in use by service '"
                             + other.getSpec().getAnnotations().getName() + "' (" + other.getId() + ") as "
-                            + (theirsHost ? "a host-published port" : "an ingress port"));
+                            + (theirsHost ? "a host-published port" : "an ingress port")
+                            + BoundPortRules.adviceIfStopped(other));
         }
     }
 

@@ -67,6 +67,9 @@ class ComposeLifecycleTest {
         Project other = new Project("other", "  web: {<<: *app, ports: ['8080:80']}");
         other.deploy();
         assertThat(shop.compose("up -d").expectFailure()).contains("already in use by service 'other_web'");
+        assertThat(other.compose("kill").err()).contains("the stop signal precedes SIGKILL for web");
+        assertThat(shop.compose("up -d").expectFailure()).contains("a stopped service keeps its ports");
+        assertThat(other.compose("start").err()).contains("a new container replaces other-web-1");
         skep("compose -p other down").expect();
         shop.deploy();
         assertThat(shop.exec("db", "ls /data")).isEqualTo("row");
@@ -93,6 +96,9 @@ class ComposeLifecycleTest {
         photos.deploy();
         photos.exec("web", "for each in /v/*; do touch $each/file; done");
         assertThat(photos.compose("down -v side").err()).contains("photos_db is kept: service photos_web uses it");
+        assertThat(photos.compose("--dry-run down").err()).contains("reuses the anonymous volumes of web;");
+        assertThat(photos.compose("run -T web true").err())
+                .contains("is removed when the command ends", "uses the service's anonymous volumes");
         assertThat(photos.compose("--dry-run down -v").err()).contains("Would delete volume photos_db");
         assertThat(photos.exec("web", "ls /v/*/file")).hasLineCount(4);
         assertThat(photos.inDirectory("stack rm -v </dev/null").out()).contains("has the data of ./library");
@@ -206,7 +212,9 @@ class ComposeLifecycleTest {
         wiki.compose("run -d --name wiki_task db").expect();
         assertThat(skep("ps --format {{.Names}}").lines()).contains("wiki_task");
         assertThat(wiki.compose("rm -fs db").err()).contains("while wiki_task runs");
-        wiki.compose("down").expect();
+        Shell.Result down = wiki.compose("down");
+        down.expect();
+        assertThat(down.err()).contains("also removes wiki_task");
         assertThat(worker.docker("ps", "-qf", "name=wiki").expect()).isEmpty();
 
         wiki.compose("down -v").expect();

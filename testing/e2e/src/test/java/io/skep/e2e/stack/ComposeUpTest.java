@@ -10,6 +10,7 @@ import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -90,15 +91,47 @@ class ComposeUpTest {
                   setup: {<<: *idle, command: "sh -c 'echo s >>/data/runs'", volumes: [data:/data]}
                 volumes: {data: {}}
                 """);
-        compose("create").expect();
+        assertThat(compose("create").err()).containsPattern("without the key restart \\((web, setup|setup, web)\\)");
         assertThat(containers("")).isEmpty();
         compose("up --wait").expect();
-        compose("up --wait").expect();
+        Shell.Result again = compose("up --wait");
+        again.expect();
+        assertThat(again.err()).doesNotContain("without the key restart");
         assertThat(exec("web", "sort /data/runs | xargs")).isEqualTo("m m s s");
         // As process 1, sleep ignores SIGTERM.
         compose("up -d -t 0 --force-recreate web").expect();
         assertThat(exec("web", "sort /data/runs | xargs")).isEqualTo("m m m s s");
         node.skep("stop", "-t", "0", "jobs_web").expect();
+    }
+
+    @Test
+    void restartsTheDependentsThatAskForIt() throws IOException {
+        project("pool", """
+                  db: {<<: *idle, environment: [MODE], healthcheck: {test: "true", interval: 200ms}}
+                  web: {<<: *idle, depends_on: {db: {condition: service_healthy, restart: true}}}
+                  side: {<<: *idle, depends_on: [db]}
+                """);
+        assertThat(compose("up -d").err()).doesNotContain("has no effect");
+        String web = containers("web");
+        String side = containers("side");
+        compose("up -d").expect();
+        assertThat(containers("web")).isEqualTo(web);
+
+        write(".env", "MODE=new");
+        compose("up -d").expect();
+        assertThat(containers("web")).isNotEqualTo(web).hasLineCount(1);
+        assertThat(startOf("web")).isAfter(startOf("db"));
+        assertThat(containers("side")).isEqualTo(side);
+    }
+
+    @Test
+    void saysThatAnExitWithZeroEndsTheWait() throws IOException {
+        project("brief", """
+                  good: {<<: *idle, command: "true", restart: "no", healthcheck: {test: "false"}}
+                """);
+        Shell.Result good = compose("up --wait");
+        good.expect();
+        assertThat(good.err()).contains("the exit of brief_good with 0 counts as a success");
     }
 
     @Test
@@ -111,7 +144,8 @@ class ComposeUpTest {
                 """);
         compose("up -d db crash").expect();
         assertThat(compose("up -d web").expectFailure()).contains("sick_db", "unhealthy");
-        assertThat(compose("up --wait --wait-timeout 1 db").expectFailure()).contains("timed out");
+        assertThat(compose("up --wait --wait-timeout 1 db").expectFailure())
+                .contains("timed out", "although sick_db is unhealthy");
         exec("db", "touch /well");
         compose("up --wait --wait-timeout 60 web").expect();
         assertThat(compose("up --wait crash").expectFailure()).contains("no password");
@@ -200,6 +234,11 @@ class ComposeUpTest {
 
     private String containers(String service) {
         return node.docker("ps", "-q", "--filter=name=^" + name + "_" + service).expect();
+    }
+
+    private Instant startOf(String service) {
+        return Instant.parse(node.docker("inspect", "--format={{.State.StartedAt}}", containers(service))
+                .expect());
     }
 
     private String exec(String service, String script) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.JsonTree;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.Shell;
 import io.skep.http.JsonText;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -79,6 +80,13 @@ final class Browser implements AutoCloseable {
      * @param profile the directory for all that the browser writes
      */
     Browser(LabHost host, Path profile, String... moreFlags) throws IOException {
+        // On a new host, the end of IPv6 duplicate address detection is such a change too.
+        Await.untilMatches(
+                "the host's addresses are final",
+                TIMEOUT,
+                () -> Shell.run("ip", "-n", host.name(), "address", "show", "eth0")
+                        .expect(),
+                link -> link.contains("state UP") && !link.contains("tentative"));
         Path launcher = Files.writeString(
                 profile.resolve("chromium"),
                 "#!/bin/sh\nexec nsenter --net=/run/netns/" + host.name() + " chromium \"$@\"\n");

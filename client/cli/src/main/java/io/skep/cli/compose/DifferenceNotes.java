@@ -70,7 +70,7 @@ final class DifferenceNotes {
                         .map(ListedContainer::name));
         if (!deletesVolumes) {
             note(
-                    "the next up reuses the anonymous volumes of %s; -v deletes them",
+                    "the next up reuses the anonymous volumes of %s; up -V starts with empty ones",
                     containers.stream()
                             .filter(DifferenceNotes::hasAnonymousVolume)
                             .map(each -> each.owner().shortName()));

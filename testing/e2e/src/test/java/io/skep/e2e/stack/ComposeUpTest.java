@@ -91,7 +91,9 @@ class ComposeUpTest {
                   setup: {<<: *idle, command: "sh -c 'echo s >>/data/runs'", volumes: [data:/data]}
                 volumes: {data: {}}
                 """);
-        assertThat(compose("create").err()).containsPattern("without the key restart \\((web, setup|setup, web)\\)");
+        Shell.Result created = compose("create");
+        created.expect();
+        assertThat(created.err()).containsPattern("without the key restart \\((web, setup|setup, web)\\)");
         assertThat(containers("")).isEmpty();
         compose("up --wait").expect();
         Shell.Result again = compose("up --wait");

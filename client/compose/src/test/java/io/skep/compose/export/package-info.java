@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.compose.export;
+
+import org.jspecify.annotations.NullMarked;

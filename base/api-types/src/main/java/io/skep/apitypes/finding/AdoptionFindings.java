@@ -11,7 +11,25 @@ import java.util.Objects;
 public final class AdoptionFindings {
     private static final String CODE = "code: ";
 
+    private static final String PROJECT = "project: ";
+
     private AdoptionFindings() {}
+
+    /** Returns a finding that the plan lists under a Compose project. */
+    public static Finding ofProject(String project, Finding finding) {
+        return new Finding(
+                finding.code(),
+                finding.severity(),
+                Finding.Subject.stack(project),
+                finding.message(),
+                finding.details(),
+                finding.hints());
+    }
+
+    /** Returns the Compose project of a finding, or an empty string. */
+    public static String project(Finding finding) {
+        return finding.subject().type().equals("stack") ? finding.subject().name() : "";
+    }
 
     /** The adoption does not start. */
     public static Finding blocker(FindingCode code, String text) {
@@ -43,21 +61,27 @@ public final class AdoptionFindings {
 
     /** Returns a finding for the client. The code has its own line, which clients before 0.5.0 ignore. */
     public static String encode(Finding finding) {
-        return CODE + JsonEnums.name(finding.code()) + "\n" + line(finding);
+        String project = project(finding).isEmpty() ? "" : PROJECT + ControlCharacters.escape(project(finding)) + "\n";
+        return CODE + JsonEnums.name(finding.code()) + "\n" + project + line(finding);
     }
 
     /** Reads the results of {@link #encode}, and ignores other lines. */
     public static List<Finding> decode(String output) {
         List<Finding> findings = new ArrayList<>();
         FindingCode code = FindingCode.UNKNOWN;
+        Finding.Subject subject = Finding.Subject.CLUSTER;
         for (String line : output.lines().toList()) {
+            if (line.startsWith(PROJECT)) {
+                subject = Finding.Subject.stack(line.substring(PROJECT.length()));
+            }
             if (line.startsWith(CODE)) {
                 code = Objects.requireNonNull(JsonEnums.find(FindingCode.class, line.substring(CODE.length())));
             }
             for (Severity severity : List.of(Severity.CRITICAL, Severity.WARNING, Severity.NOTICE)) {
                 String prefix = severityName(severity) + ": ";
                 if (line.startsWith(prefix)) {
-                    findings.add(new Finding(code, severity, Finding.Subject.CLUSTER, line.substring(prefix.length())));
+                    findings.add(new Finding(code, severity, subject, line.substring(prefix.length())));
+                    subject = Finding.Subject.CLUSTER;
                     code = FindingCode.UNKNOWN;
                 }
             }

@@ -158,7 +158,7 @@ public record Finding(
         NOTIFICATION,
         /** A host's requirements; only in {@code skep doctor}. */
         HOST,
-        /** A Docker swarm; only in {@code skep cluster adopt}. */
+        /** A Docker swarm or Compose host; only in {@code skep cluster adopt} and {@code leave}. */
         ADOPTION,
         /** A value of a newer release. */
         UNKNOWN

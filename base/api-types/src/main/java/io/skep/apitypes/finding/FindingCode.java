@@ -484,6 +484,44 @@ public enum FindingCode {
     ADOPTION_UNDO_DATA_KEPT(Category.ADOPTION),
     /** The return to Docker continues although one of its steps failed. */
     ADOPTION_UNDO_STEP_FAILED(Category.ADOPTION),
+    /** What carries over of a Compose project. */
+    ADOPTION_PROJECT_CARRIED_OVER(Category.ADOPTION),
+    /** How a Compose project differs afterwards. */
+    ADOPTION_PROJECT_DIFFERS(Category.ADOPTION),
+    /** Why a Compose project cannot be adopted. */
+    ADOPTION_PROJECT_UNSUPPORTED(Category.ADOPTION),
+    /** What carries over of a plain container. */
+    ADOPTION_CONTAINER_CARRIED_OVER(Category.ADOPTION),
+    /** How a plain container differs afterwards. */
+    ADOPTION_CONTAINER_DIFFERS(Category.ADOPTION),
+    /** Why a plain container cannot be adopted. */
+    ADOPTION_CONTAINER_UNSUPPORTED(Category.ADOPTION),
+    /** What carries over of a network or port. */
+    ADOPTION_NETWORK_CARRIED_OVER(Category.ADOPTION),
+    /** How a network or port differs afterwards. */
+    ADOPTION_NETWORK_DIFFERS(Category.ADOPTION),
+    /** Why a network or port cannot be adopted. */
+    ADOPTION_NETWORK_UNSUPPORTED(Category.ADOPTION),
+    /** What carries over of a volume. */
+    ADOPTION_VOLUME_CARRIED_OVER(Category.ADOPTION),
+    /** How a volume differs afterwards. */
+    ADOPTION_VOLUME_DIFFERS(Category.ADOPTION),
+    /** Why a volume cannot be adopted. */
+    ADOPTION_VOLUME_UNSUPPORTED(Category.ADOPTION),
+    /** What carries over of a Compose host. */
+    ADOPTION_HOST_CARRIED_OVER(Category.ADOPTION),
+    /** How a Compose host differs afterwards. */
+    ADOPTION_HOST_DIFFERS(Category.ADOPTION),
+    /** Why a Compose host cannot be adopted. */
+    ADOPTION_HOST_UNSUPPORTED(Category.ADOPTION),
+    /** How long an app is expected to be down. */
+    ADOPTION_DOWNTIME(Category.ADOPTION),
+    /** What returns to Docker Compose. */
+    LEAVE_CARRIED_OVER(Category.ADOPTION),
+    /** What differs after the return to Docker Compose. */
+    LEAVE_DIFFERS(Category.ADOPTION),
+    /** Why something cannot return to Docker Compose. */
+    LEAVE_UNSUPPORTED(Category.ADOPTION),
 
     /** The peer sent no code, or one of a newer release. */
     UNKNOWN(Category.UNKNOWN);

@@ -1,0 +1,38 @@
+package io.skep.common.adopt;
+
+import io.skep.common.JsonView;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The input of the steps that adopt a Compose host.
+ *
+ * @param containers the IDs of all containers that the plan was made for
+ * @param volumes the volumes that get another name or more labels; all others keep theirs
+ * @param imageNames further names for images, each with the image's ID in Docker
+ * @param sharesCluster whether the cluster has other hosts, so that this one cannot undo its adoption alone
+ */
+public record AdoptionRequest(
+        List<String> containers, List<VolumeHandover> volumes, Map<String, String> imageNames, boolean sharesCluster) {
+    public AdoptionRequest {
+        containers = List.copyOf(containers);
+        volumes = List.copyOf(volumes);
+        imageNames = Map.copyOf(imageNames);
+    }
+
+    public static AdoptionRequest read(JsonView json) {
+        return new AdoptionRequest(
+                json.strings("Containers"),
+                json.list("Volumes").stream().map(VolumeHandover::read).toList(),
+                json.texts("ImageNames"),
+                json.flag("SharesCluster"));
+    }
+
+    public Map<String, Object> json() {
+        return Map.of(
+                "Containers", containers,
+                "Volumes", volumes.stream().map(VolumeHandover::json).toList(),
+                "ImageNames", imageNames,
+                "SharesCluster", sharesCluster);
+    }
+}

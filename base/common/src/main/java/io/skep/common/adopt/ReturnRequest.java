@@ -1,0 +1,38 @@
+package io.skep.common.adopt;
+
+import io.skep.common.JsonView;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The input of the steps that hand a host's volumes and images back to Docker.
+ *
+ * @param volumes none may be replicated
+ * @param images the tags that Docker gets, each with the image's name or ID in Skep
+ * @param projects the Compose projects whose old containers Docker must not keep
+ * @param keepsSkep whether Skep continues to run beside Docker
+ */
+public record ReturnRequest(
+        List<VolumeHandover> volumes, Map<String, String> images, List<String> projects, boolean keepsSkep) {
+    public ReturnRequest {
+        volumes = List.copyOf(volumes);
+        images = Map.copyOf(images);
+        projects = List.copyOf(projects);
+    }
+
+    public static ReturnRequest read(JsonView json) {
+        return new ReturnRequest(
+                json.list("Volumes").stream().map(VolumeHandover::read).toList(),
+                json.texts("Images"),
+                json.strings("Projects"),
+                json.flag("KeepsSkep"));
+    }
+
+    public Map<String, Object> json() {
+        return Map.of(
+                "Volumes", volumes.stream().map(VolumeHandover::json).toList(),
+                "Images", images,
+                "Projects", projects,
+                "KeepsSkep", keepsSkep);
+    }
+}

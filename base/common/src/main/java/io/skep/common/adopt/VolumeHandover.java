@@ -1,0 +1,25 @@
+package io.skep.common.adopt;
+
+import io.skep.common.JsonView;
+import java.util.Map;
+
+/**
+ * A volume that passes from one engine of a host to the other. It keeps its driver options.
+ *
+ * @param source its name in the engine that has it
+ * @param target its name in the engine that gets it
+ * @param labels its labels there
+ */
+public record VolumeHandover(String source, String target, Map<String, String> labels) {
+    public VolumeHandover {
+        labels = Map.copyOf(labels);
+    }
+
+    static VolumeHandover read(JsonView json) {
+        return new VolumeHandover(json.text("Source"), json.text("Target"), json.texts("Labels"));
+    }
+
+    Map<String, Object> json() {
+        return Map.of("Source", source, "Target", target, "Labels", labels);
+    }
+}

@@ -32,10 +32,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class HostCertificates {
-    /** Debian and Alpine, Fedora, SUSE, Arch. */
-    private static final List<String> BUNDLES = List.of(
+    /** Where distributions keep the bundle: Debian and Alpine, Fedora before and since 44, SUSE, Arch. */
+    public static final List<String> BUNDLES = List.of(
             "/etc/ssl/certs/ca-certificates.crt",
             "/etc/pki/tls/certs/ca-bundle.crt",
+            "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
             "/etc/ssl/ca-bundle.pem",
             "/etc/ssl/cert.pem");
 

@@ -1,6 +1,7 @@
 package io.skep.proxy;
 
 import io.skep.common.Subnet;
+import io.skep.linux.HostCertificates;
 import io.skep.wire.BackendTls;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +19,6 @@ import java.util.Set;
  */
 record ProxyHost(
         boolean hasUser, boolean hasIpv6, List<Subnet> lanSubnets, String publicCas, Set<BackendTls> unusableTls) {
-    private static final List<String> BUNDLES =
-            List.of("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem");
 
     ProxyHost withUnusableTls(Set<BackendTls> settings) {
         return new ProxyHost(hasUser, hasIpv6, lanSubnets, publicCas, settings);
@@ -31,10 +30,10 @@ record ProxyHost(
                         .anyMatch(line -> line.startsWith("haproxy:")),
                 Files.exists(Path.of("/proc/net/if_inet6")),
                 lanSubnets,
-                BUNDLES.stream()
+                HostCertificates.BUNDLES.stream()
                         .filter(file -> Files.exists(Path.of(file)))
                         .findFirst()
-                        .orElse(BUNDLES.getFirst()),
+                        .orElse(HostCertificates.BUNDLES.getFirst()),
                 Set.of());
     }
 }

@@ -7,6 +7,7 @@ if [ "$UNIT" = skepd ] && [ -e /etc/systemd/system/skepd.socket.d/beside-docker.
   echo "socket $socket"
 fi
 [ ! -e "$socket" ] || stat -L -c 'group %G' "$socket"
-if [ "${SUDO_UID:-0}" != 0 ] && ! runuser -u "$SUDO_USER" -- test -w "$socket"; then
+# The shell's own test, because that of uutils ignores supplementary groups.
+if [ "${SUDO_UID:-0}" != 0 ] && ! runuser -u "$SUDO_USER" -- sh -c "test -w $socket"; then
   printf 'excluded %s\n' "$SUDO_USER"
 fi

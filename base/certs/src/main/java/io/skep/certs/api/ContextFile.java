@@ -34,6 +34,10 @@ public final class ContextFile {
     }
 
     public static ContextFile read(Path file) throws IOException {
+        if (Files.isDirectory(file)) {
+            throw new IOException("failed to read " + file
+                    + ": it is a directory; name the .dockercontext file from \"skep user add\"");
+        }
         try (InputStream in = Files.newInputStream(file)) {
             return new ContextFile(in.readNBytes(BYTES_MAX));
         } catch (CredentialException e) {

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /** Validates the label {@link SkepLabel#VOLUME} and the {@link MountLabels} in a service spec. */
 public final class VolumeLabels {
-    private static final Pattern SIZE = Pattern.compile("([0-9]{1,9}) ?([mgt])(?:i?b)?");
+    private static final Pattern SIZE = Pattern.compile("([0-9]{1,9}(?:\\.[0-9]{1,3})?) ?([mgt])(?:i?b)?");
 
     private VolumeLabels() {}
 
@@ -65,7 +65,8 @@ public final class VolumeLabels {
         if (!size.matches()) {
             return 0;
         }
-        long mebibytes = Long.parseLong(size.group(1)) << (10 * "mgt".indexOf(size.group(2)));
+        long mebibytes =
+                (long) Math.ceil(Math.scalb(Double.parseDouble(size.group(1)), 10 * "mgt".indexOf(size.group(2))));
         return mebibytes < 128 || mebibytes > 64L << 20 ? 0 : mebibytes << 20;
     }
 

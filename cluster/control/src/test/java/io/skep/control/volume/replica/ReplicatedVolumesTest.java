@@ -154,6 +154,8 @@ final class ReplicatedVolumesTest {
         setLabel(SkepLabel.VOLUME_SIZE, "20G");
         setLabel(SkepLabel.VOLUME_SIZE, "512M");
         assertThat(Replicas.pair(nodes.volume("data")).getSizeBytes()).isEqualTo(20L << 30);
+        setLabel(SkepLabel.VOLUME_SIZE, "20.5G");
+        assertThat(Replicas.pair(nodes.volume("data")).getSizeBytes()).isEqualTo(41L << 29);
 
         Command.Builder create = Command.newBuilder();
         ServiceSpec.Builder spec = create.getCreateServiceBuilder()

@@ -1,6 +1,8 @@
 package io.skep.cli.engine;
 
+import io.skep.common.HostIdentity;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -87,7 +89,9 @@ final class DaemonSelector {
         }
         Optional<String> skep = local.skepHost();
         if (skep.isPresent()) {
-            return at(skep.get());
+            return Files.isWritable(Path.of(skep.get().replaceFirst("^unix://", "")))
+                    ? at(skep.get())
+                    : contextOfThisNode(clusters).orElseGet(() -> at(skep.get()));
         }
         if (clusters.isEmpty()) {
             return named(current);
@@ -102,6 +106,15 @@ final class DaemonSelector {
             notices.accept("using context " + clusters.getFirst().context() + ", not the local Docker");
         }
         return clusters.getFirst();
+    }
+
+    /** For an owner who has run {@code skep cluster apply} on a node, and is not in the group of its socket. */
+    private Optional<DaemonEndpoint> contextOfThisNode(List<DaemonEndpoint> clusters) {
+        String suffix = "-" + HostIdentity.hostname();
+        return config.contexts().stream()
+                .filter(each -> clusters.stream()
+                        .anyMatch(cluster -> (cluster.context() + suffix).equalsIgnoreCase(each.context())))
+                .findFirst();
     }
 
     private DaemonEndpoint named(String context) throws IOException {

@@ -49,6 +49,9 @@ public final class HostConnector {
         boolean runsDocker;
         try {
             RootShell known = shells.get(target);
+            if (known == null && runsLocally(target)) {
+                hostNotices.accept("this is the local host; continuing without ssh");
+            }
             shell = known != null ? known : RootShell.login(ssh, target, passwords, hostNotices);
             shells.put(target, shell);
             runsDocker = shell.run(RUNS_DOCKER, Map.of(), Duration.ofMinutes(1)).contains("docker");
@@ -65,6 +68,11 @@ public final class HostConnector {
         return (engine == null ? runsDocker : engine == EngineKind.DOCKER)
                 ? new LinuxDockerHost(shell, clock)
                 : new SkepHost(shell, clock);
+    }
+
+    /** Returns whether a connected host is this one, and is reached without ssh. */
+    public boolean runsLocally(SshTarget target) {
+        return ssh.runsLocally(target);
     }
 
     /** Returns whether ssh reaches a host through a jump host or another proxy. */

@@ -1,6 +1,7 @@
 package io.skep.provision.ssh;
 
 import io.skep.http.EngineConnection;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,17 +19,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the system's {@code ssh}, so that the user's configuration, agent, jump hosts and known hosts apply. All
- * commands for a host share one connection, except on Windows, whose client cannot do that. Thread-safe.
+ * commands for a host share one connection, except on Windows, whose client cannot do that. If ssh cannot log in to
+ * this very host, the commands for it run in a local shell. Thread-safe.
  */
 public final class SshClient implements AutoCloseable {
     private static final Duration PROMPT_TIMEOUT = Duration.ofMinutes(5);
     private static final String UNKNOWN_KEY = "Host key verification failed";
     private static final String DENIED = "Permission denied";
 
+    private static final class SshMissingException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        SshMissingException(IOException cause) {
+            super("failed to run ssh; install the OpenSSH client", cause);
+        }
+    }
+
     private final @Nullable Path configFile;
     private final boolean interactive;
     private final @Nullable Path sockets;
     private final Map<SshTarget, Integer> socketNumbers = new ConcurrentHashMap<>();
+    private final Set<SshTarget> local = ConcurrentHashMap.newKeySet();
     private final AtomicInteger nextSocket = new AtomicInteger();
 
     /**
@@ -51,7 +63,22 @@ public final class SshClient implements AutoCloseable {
      * @throws IOException if the host is unreachable or rejects the login
      */
     public void connect(SshTarget target) throws IOException {
-        SshProcess.Result result = logIn(target);
+        SshProcess.Result result;
+        try {
+            result = logIn(target);
+        } catch (SshMissingException e) {
+            if (!ThisHost.isDestination(
+                    List.of("hostname " + target.host(), "port " + (target.port() == 0 ? 22 : target.port())))) {
+                throw e;
+            }
+            local.add(target);
+            return;
+        }
+        // A working login comes first, because its user may have rights that this one lacks.
+        if (result.exitCode() == SshProcess.CONNECTION_FAILED && ThisHost.isDestination(settings(target))) {
+            local.add(target);
+            return;
+        }
         // Without a shared connection, a passphrase or password would serve for only one command.
         if (interactive && (failed(result, UNKNOWN_KEY) || (sockets != null && failed(result, DENIED)))) {
             result = withTerminal(
@@ -93,11 +120,24 @@ public final class SshClient implements AutoCloseable {
 
     /** Returns whether the ssh configuration has a {@code ProxyJump} or {@code ProxyCommand} for a host. */
     public boolean usesProxy(SshTarget target) throws IOException {
+        return !runsLocally(target) && hasProxy(settings(target));
+    }
+
+    static boolean hasProxy(List<String> settings) {
+        return settings.stream().anyMatch(line -> line.matches("proxy(jump|command) (?!none$).*"));
+    }
+
+    private List<String> settings(SshTarget target) throws IOException {
         return launch(target, List.of("-G"), "exit", _ -> {})
                 .finish(SshProcess.NO_INPUT, Duration.ofMinutes(1))
                 .output()
                 .lines()
-                .anyMatch(line -> line.matches("proxy(jump|command) (?!none$).*"));
+                .toList();
+    }
+
+    /** Returns whether {@link #connect} has chosen a local shell for a host. */
+    public boolean runsLocally(SshTarget target) {
+        return local.contains(target);
     }
 
     /**
@@ -110,6 +150,16 @@ public final class SshClient implements AutoCloseable {
     }
 
     SshProcess start(SshTarget target, String command, Consumer<String> notices) throws IOException {
+        if (runsLocally(target)) {
+            // As over ssh, the command has no terminal, so Ctrl-C does not end it halfway.
+            ProcessBuilder shell = new ProcessBuilder("setsid", "--wait", "sh", "-c", command).directory(new File("/"));
+            shell.environment()
+                    .keySet()
+                    .removeIf(name -> name.startsWith("DOCKER_")
+                            || name.equals("SSH_CONNECTION")
+                            || name.equals(SudoPasswords.VARIABLE));
+            return new SshProcess(shell.start(), notices);
+        }
         return launch(target, List.of("-o", "BatchMode=yes"), command, notices);
     }
 
@@ -120,7 +170,7 @@ public final class SshClient implements AutoCloseable {
         try {
             return new SshProcess(new ProcessBuilder(line).start(), notices);
         } catch (IOException e) {
-            throw new IOException("failed to run ssh; install the OpenSSH client", e);
+            throw new SshMissingException(e);
         }
     }
 

@@ -152,5 +152,15 @@ public final class SshProcess implements EngineConnection {
     public void close() {
         // Process.destroy would wait for the streams, which a shared connection may still hold.
         process.toHandle().destroy();
+        // A local command under sudo accepts no signal from this user, but ends with its input.
+        Thread.ofPlatform().daemon().start(this::closeInput);
+    }
+
+    private void closeInput() {
+        try {
+            process.getOutputStream().close();
+        } catch (IOException _) {
+            // The command has exited.
+        }
     }
 }

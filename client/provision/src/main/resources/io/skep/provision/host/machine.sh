@@ -14,7 +14,8 @@ elif ls /lib/ld-musl-* >/dev/null 2>&1; then
 fi
 echo "os $(sed -n 's/^PRETTY_NAME=//p' /etc/os-release 2>/dev/null | tr -d '"')"
 echo "machine-id $(cat /etc/machine-id 2>/dev/null)"
-echo "ssh $1"
+# Without ssh, the source address of the default route stands in for the one that ssh reached.
+echo "ssh ${1:-- - $(ip -o -4 route get 192.0.2.1 2>/dev/null | sed -n 's/.* src \([^ ]*\).*/\1/p')}"
 [ ! -d /run/systemd/system ] || echo "systemd yes"
 ! has apt-get || echo "apt yes"
 if has ip; then

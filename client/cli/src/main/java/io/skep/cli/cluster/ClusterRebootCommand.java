@@ -62,11 +62,12 @@ final class ClusterRebootCommand implements Callable<Integer> {
         Inventory inventory = options.inventory(terminal);
         ClusterDirectory directory = ClusterOptions.directory(terminal, inventory.name());
         ClusterProgress progress = new ClusterProgress(terminal);
+        boolean complete;
         try (var _ = directory.lock();
                 SshClient ssh = options.ssh();
                 ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal, progress))) {
             try {
-                new RollingReboot(inventory, hosts, directory, progress, timeout)
+                complete = new RollingReboot(inventory, hosts, directory, progress, timeout)
                         .run(
                                 names,
                                 upgrade,
@@ -76,7 +77,9 @@ final class ClusterRebootCommand implements Callable<Integer> {
                 progress.printFailures(hosts.failures());
             }
         }
-        progress.note("The reboot is complete.");
+        if (complete) {
+            progress.note("The reboot is complete.");
+        }
         return CommandLine.ExitCode.OK;
     }
 }

@@ -12,6 +12,7 @@ import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterNode;
 import io.skep.provision.plan.Observation;
 import io.skep.provision.ssh.RootShell;
+import io.skep.provision.ssh.ThisHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,11 +25,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reboots hosts one at a time: the workers first, the leader last. A node is paused, not drained, so its volumes stay.
- * Its daemon stops the tasks and hands over the floating address, as at any shutdown. The first failure ends the run,
- * and the next run continues from the {@link RebootJournal}.
+ * Reboots hosts one at a time: the workers first, then the leader, and the one on which the command runs last. A node
+ * is paused, not drained, so its volumes stay. Its daemon stops the tasks and hands over the floating address, as at
+ * any shutdown. The first failure ends the run, and the next run continues from the {@link RebootJournal}.
  */
 public final class RollingReboot {
     /** ufw's rate limit blocks the sixth ssh connection within 30 s. */
@@ -45,6 +47,7 @@ public final class RollingReboot {
     private final Map<InventoryHost, String> nodeIds = new LinkedHashMap<>();
     private final Set<String> announced = new HashSet<>();
     private String unlockKey = "";
+    private @Nullable InventoryHost ownHost;
 
     public RollingReboot(
             Inventory inventory,
@@ -59,8 +62,12 @@ public final class RollingReboot {
         this.marker = directory.path().resolve("rebooting");
     }
 
-    /** Reboots the named hosts. Without names, it finishes an interrupted run, or else reboots all Linux hosts. */
-    public void run(List<String> names, boolean upgrade, Provisioner.DisruptionNotice notice) throws IOException {
+    /**
+     * Reboots the named hosts. Without names, it finishes an interrupted run, or else reboots all Linux hosts.
+     *
+     * @return false if the command's own host is still rebooting
+     */
+    public boolean run(List<String> names, boolean upgrade, Provisioner.DisruptionNotice notice) throws IOException {
         Observation observed = observe();
         unlockKey = hosts.manager().api().get("/swarm/unlockkey").text("UnlockKey");
         RebootJournal journal = RebootJournal.read(hosts.manager());
@@ -81,17 +88,44 @@ public final class RollingReboot {
                     + journal.pending().size() + " of " + journal.hosts().size() + ".");
         }
         List<InventoryHost> left = new ArrayList<>(selection.checked(journal.pending()));
+        findOwnHost(left);
         announce(left, journal.upgrade(), notice);
         journal.write(hosts.manager());
         while (!left.isEmpty()) {
             sort(left);
             InventoryHost host = left.removeFirst();
             Turn turn = prepare(host, journal.upgrade());
+            if (host.equals(ownHost)) {
+                rebootOwnHost(host, turn);
+                return false;
+            }
             journal = journal.starting(turn);
             journal.write(hosts.manager());
             finishTurn(journal, turn);
         }
         RebootJournal.NONE.write(hosts.manager());
+        return true;
+    }
+
+    private void findOwnHost(List<InventoryHost> chosen) throws IOException {
+        for (InventoryHost host : chosen) {
+            if (ThisHost.hasBootId(((LinuxHost) hosts.driver(host)).bootId())) {
+                ownHost = host;
+            }
+        }
+    }
+
+    /** The command ends with its host, so it leaves nothing to be finished: the node is not paused. */
+    private void rebootOwnHost(InventoryHost host, Turn turn) throws IOException {
+        RebootJournal.NONE.write(hosts.manager());
+        progress.note("Rebooting " + host.name() + ", on which this command runs. Afterwards, "
+                + (unlockKey.isEmpty() || !host.isManager() ? "" : "run skep swarm unlock there, and ")
+                + "check it with skep status.");
+        try {
+            ((LinuxHost) hosts.driver(host)).reboot(turn.bootId());
+        } catch (RootShell.ConnectionLostException _) {
+            // The shutdown may end the connection before the response.
+        }
     }
 
     private Observation observe() throws IOException {
@@ -171,7 +205,8 @@ public final class RollingReboot {
     private void sort(List<InventoryHost> left) throws IOException {
         Map<String, Integer> ranks = hosts.manager().nodes().stream()
                 .collect(Collectors.toMap(ClusterNode::id, node -> node.leader() ? 2 : node.reachable() ? 1 : 0));
-        left.sort(Comparator.comparing(host -> ranks.getOrDefault(nodeId(host), 0)));
+        left.sort(Comparator.comparingInt(
+                host -> host.equals(ownHost) ? Integer.MAX_VALUE : ranks.getOrDefault(nodeId(host), 0)));
     }
 
     /** Upgrades a host, and waits until the cluster can spare it. */

@@ -41,6 +41,7 @@ class CommandTreeTest {
             "certs renew",
             "cluster init",
             "cluster apply",
+            "cluster add",
             "cluster reset",
             "completion",
             "cp",

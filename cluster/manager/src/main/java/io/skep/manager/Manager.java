@@ -272,6 +272,9 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         signer.leadershipChanged();
         var _ = plane.ready().whenComplete((ready, failure) -> peers.disconnect(NodeIdentity.MANAGER_NAME));
         plane.start(settings.start());
+        long period = WitnessRole.CHECK_PERIOD.toMillis();
+        var _ = control.scheduleWithFixedDelay(
+                new WitnessRole(consensus, store::state)::yieldLeadership, period, period, TimeUnit.MILLISECONDS);
     }
 
     /** A manager that restarts without a quorum knows only its last snapshot, and needs the channels to report that. */

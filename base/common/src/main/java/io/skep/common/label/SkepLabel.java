@@ -679,6 +679,14 @@ public enum SkepLabel {
             ADMIN,
             "the reason",
             "the node cannot run containers"),
+    CLUSTER_WITNESS(
+            "io.skep.cluster.witness",
+            List.of(NODE),
+            SKEP,
+            0,
+            ADMIN,
+            "`true`",
+            "the manager has the role `witness` in `cluster.yaml`, and passes the leadership on"),
     CLUSTER_LABELS(
             "io.skep.cluster.labels",
             List.of(NODE),

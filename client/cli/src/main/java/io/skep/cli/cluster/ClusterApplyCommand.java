@@ -1,13 +1,9 @@
 package io.skep.cli.cluster;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.provision.apply.ClusterHosts;
-import io.skep.provision.apply.Provisioner;
 import io.skep.provision.inventory.Inventory;
-import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.ssh.SshClient;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -30,12 +26,7 @@ final class ClusterApplyCommand implements Callable<Integer> {
     private ClusterOptions options = new ClusterOptions();
 
     @Mixin
-    private ClusterPlanOptions planOptions = new ClusterPlanOptions();
-
-    @Option(
-            names = {"-y", "--yes"},
-            description = "Skip the 30 s countdown on a terminal before containers are stopped or restarted")
-    private boolean confirmed;
+    private ClusterApplyOptions apply = new ClusterApplyOptions();
 
     @Option(
             names = "--prepare-restore",
@@ -51,43 +42,10 @@ final class ClusterApplyCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Inventory inventory = options.inventory(terminal);
         ClusterProgress progress = new ClusterProgress(terminal);
-        Optional<String> context;
         try (var _ = ClusterOptions.directory(terminal, inventory.name()).lock();
-                SshClient ssh = options.ssh();
-                ClusterHosts hosts = new ClusterHosts(inventory.hosts(), options.connector(ssh, terminal, progress))) {
-            Provisioner provisioner = planOptions.provisioner(terminal, options.file(), inventory, hosts, progress);
-            ClusterPlan plan = provisioner.plan();
-            if (planOptions.makeMissingPackages(terminal, inventory, plan)) {
-                provisioner = planOptions.provisioner(terminal, options.file(), inventory, hosts, progress);
-                plan = provisioner.plan();
-            }
-            if (prepareRestore) {
-                String instructions = provisioner.prepareRestore(plan);
-                progress.finish();
-                progress.note(instructions);
-                return CommandLine.ExitCode.OK;
-            }
-            progress.print(plan);
-            if (!plan.problems().isEmpty()) {
-                progress.printFailures(plan.failed());
-                throw new IOException("the checks failed, and nothing was changed");
-            }
-            progress.note("");
-            try {
-                context = provisioner.apply(
-                        plan,
-                        new DisruptionCountdown(progress, terminal.out(), !confirmed && CommandContext.hasTerminal()));
-            } finally {
-                progress.printFailures(hosts.failures());
-            }
-            if (!hosts.failures().isEmpty()) {
-                throw new IOException(
-                        "the cluster is incomplete; fix the hosts above, and run skep cluster apply again");
-            }
+                SshClient ssh = options.ssh()) {
+            apply.run(terminal, options, options.connector(ssh, terminal, progress), progress, prepareRestore);
         }
-        progress.note("Cluster " + inventory.name()
-                + context.map(name -> " is ready: skep --context " + name + " status")
-                        .orElse(" is running, but no docker context reaches it; see the warnings above"));
         return CommandLine.ExitCode.OK;
     }
 }

@@ -25,6 +25,7 @@ public final class ClusterCommand implements Runnable {
                 .addSubcommand(new ClusterInitCommand(raw))
                 .addSubcommand(new ClusterPlanCommand(raw))
                 .addSubcommand(new ClusterApplyCommand(raw))
+                .addSubcommand(new CommandLine(new ClusterAddCommand(raw)).setCaseInsensitiveEnumValuesAllowed(true))
                 .addSubcommand(new ClusterStatusCommand(raw.escaping()))
                 .addSubcommand(new ClusterTestCommand(raw))
                 .addSubcommand(new ClusterConnectCommand(raw))

@@ -45,6 +45,7 @@ final class ClusterConnectCommand implements Callable<Integer> {
         try (SshClient ssh = options.ssh()) {
             HostConnector connector = options.connector(ssh, terminal, progress);
             Inventory inventory = fetch(connector, progress);
+            options.remember(terminal, inventory.name());
             try (ClusterHosts hosts = new ClusterHosts(inventory.hosts(), connector)) {
                 Optional<String> context = new ClusterPlanOptions()
                         .provisioner(terminal, options.file(), inventory, hosts, progress)

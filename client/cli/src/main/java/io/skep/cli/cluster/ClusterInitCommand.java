@@ -5,14 +5,12 @@ import io.skep.provision.apply.InventoryProbe;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.InventoryReader;
 import io.skep.provision.inventory.InventoryWriter;
-import io.skep.provision.ssh.CanonicalAddress;
 import io.skep.provision.ssh.SshClient;
 import io.skep.provision.ssh.SshTarget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -63,7 +61,7 @@ final class ClusterInitCommand implements Callable<Integer> {
         if (!force && Files.exists(options.file())) {
             throw new IOException(options.file() + " already exists; edit it, or replace it with --force");
         }
-        List<SshTarget> targets = targets();
+        List<SshTarget> targets = ClusterOptions.targets(destinations);
         ClusterProgress progress = new ClusterProgress(terminal);
         try (SshClient ssh = options.ssh()) {
             List<InventoryHost> hosts = InventoryProbe.probe(targets, options.connector(ssh, terminal), progress);
@@ -71,25 +69,5 @@ final class ClusterInitCommand implements Callable<Integer> {
         }
         progress.note("Wrote " + options.file() + ". Review it, then run: skep cluster apply");
         return CommandLine.ExitCode.OK;
-    }
-
-    private List<SshTarget> targets() throws IOException {
-        if (destinations.size() > InventoryReader.HOSTS_MAX) {
-            throw new IOException("a cluster file is limited to " + InventoryReader.HOSTS_MAX + " hosts");
-        }
-        try {
-            List<SshTarget> targets =
-                    destinations.stream().map(SshTarget::parse).toList();
-            if (targets.stream()
-                            .map(target -> CanonicalAddress.of(target.address()).toLowerCase(Locale.ROOT))
-                            .distinct()
-                            .count()
-                    < targets.size()) {
-                throw new IOException("a host is named twice");
-            }
-            return targets;
-        } catch (IllegalArgumentException e) {
-            throw new IOException(e.getMessage(), e);
-        }
     }
 }

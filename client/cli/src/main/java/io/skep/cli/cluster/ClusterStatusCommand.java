@@ -45,6 +45,7 @@ final class ClusterStatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        var _ = options.findFile(terminal);
         Inventory inventory = InventoryReader.read(options.file());
         Observation observed;
         try (SshClient ssh = options.ssh();

@@ -74,6 +74,7 @@ final class ClusterTestCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        var _ = options.findFile(terminal);
         Inventory inventory = InventoryReader.read(options.file());
         ClusterProgress progress = new ClusterProgress(terminal.withOutputOnError());
         CompletableFuture<Boolean> closed = new CompletableFuture<>();

@@ -6,6 +6,7 @@ import io.skep.provision.apply.ClusterDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -29,6 +30,15 @@ public record KnownClusters(Path path) {
                 directory(name).remember(manager);
             }
         }
+    }
+
+    /** Returns the cluster files that were applied from this computer, and still exist. */
+    List<Path> files() throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (String name : Objects.requireNonNullElse(path.toFile().list(), new String[0])) {
+            directory(name).file().ifPresent(files::add);
+        }
+        return files;
     }
 
     /** Returns the sorted names of the clusters whose CA is in their directory. */

@@ -25,6 +25,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,7 @@ public record ClusterDirectory(Path path) {
     static final String REPOSITORY_PASSWORD = "restic-password";
     static final String BACKUP_KEY = "backup-key.txt";
     private static final String CLUSTER_ID = "cluster-id";
+    private static final String FILE = "cluster-file";
     private static final String REPOSITORY = "backup-repository";
 
     public Path certificates() {
@@ -55,6 +57,16 @@ public record ClusterDirectory(Path path) {
     /** Returns the recorded ID of the cluster, or an empty string. */
     public String clusterId() throws IOException {
         return recorded(CLUSTER_ID);
+    }
+
+    public void rememberFile(Path clusterFile) throws IOException {
+        PrivateFiles.createDirectory(path);
+        Files.writeString(path.resolve(FILE), clusterFile.toAbsolutePath().toString());
+    }
+
+    /** Returns the cluster file that was last applied, if it still exists. */
+    public Optional<Path> file() throws IOException {
+        return Optional.of(Path.of(recorded(FILE))).filter(Files::isRegularFile);
     }
 
     String repository() throws IOException {

@@ -1,5 +1,6 @@
 package io.skep.provision.apply;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.host.HostDriver;
 import io.skep.provision.host.HostFacts;
@@ -10,6 +11,7 @@ import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
 import io.skep.provision.plan.AddressPlanner;
 import io.skep.provision.ssh.SshTarget;
+import io.skep.provision.ssh.ThisHost;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +25,7 @@ import java.util.stream.Collectors;
  * managers, or the first alone if there are fewer; in an existing cluster, roles and addresses stay as they are.
  */
 public final class InventoryProbe {
-    private record Probed(EngineKind engine, HostFacts facts) {
+    private record Probed(EngineKind engine, HostFacts facts, boolean witness) {
         boolean isManager() {
             return engine == EngineKind.SKEP
                     && facts.swarm() != null
@@ -35,22 +37,7 @@ public final class InventoryProbe {
 
     public static List<InventoryHost> probe(
             List<SshTarget> targets, HostConnector connector, ProvisionProgress progress) throws IOException {
-        Map<SshTarget, Probed> found = new ConcurrentHashMap<>();
-        Map<SshTarget, String> failures = HostTasks.parallel(targets, target -> {
-            HostDriver driver = connector.connect(target, null);
-            try {
-                found.put(
-                        target,
-                        new Probed(driver instanceof SkepHost ? EngineKind.SKEP : EngineKind.DOCKER, driver.observe()));
-            } finally {
-                driver.api().close();
-            }
-        });
-        if (!failures.isEmpty()) {
-            throw new IOException(failures.entrySet().stream()
-                    .map(failure -> failure.getKey().address() + ": " + failure.getValue())
-                    .collect(Collectors.joining("; ")));
-        }
+        Map<SshTarget, Probed> found = observe(targets, connector);
         long skepHosts = found.values().stream()
                 .filter(host -> host.engine() == EngineKind.SKEP)
                 .count();
@@ -63,20 +50,88 @@ public final class InventoryProbe {
         List<InventoryHost> hosts = new ArrayList<>();
         for (SshTarget target : targets) {
             Probed probed = Objects.requireNonNull(found.get(target));
-            HostFacts facts = probed.facts();
             Role role = probed.isManager() || (probed.engine() == EngineKind.SKEP && vacancies-- > 0)
                     ? Role.MANAGER
                     : Role.WORKER;
-            InventoryHost host = new InventoryHost(target, role, probed.engine(), "", Map.of(), Map.of());
-            SwarmFacts swarm = facts.swarm();
-            if (swarm != null && facts.isMember() && !swarm.address().equals(AddressPlanner.advertised(host, facts))) {
-                host = new InventoryHost(target, role, probed.engine(), swarm.address(), Map.of(), Map.of());
-            }
-            hosts.add(host);
-            progress.note(host.name() + ": " + facts.machine().operatingSystem() + ", "
-                    + facts.machine().architecture() + ", " + AddressPlanner.advertised(host, facts) + ": "
-                    + host.engine().text() + " " + role.text());
+            hosts.add(propose(target, probed.witness() ? Role.WITNESS : role, probed, connector, progress));
         }
         return hosts;
+    }
+
+    /** Proposes further hosts for an existing file. */
+    public static List<InventoryHost> probeAs(
+            Role role, List<SshTarget> targets, HostConnector connector, ProvisionProgress progress)
+            throws IOException {
+        Map<SshTarget, Probed> found = observe(targets, connector);
+        List<InventoryHost> hosts = new ArrayList<>();
+        for (SshTarget target : targets) {
+            Probed probed = Objects.requireNonNull(found.get(target));
+            if (role != Role.WORKER && probed.engine() == EngineKind.DOCKER) {
+                throw new IOException(target.address() + " runs Docker, but a " + role.text()
+                        + " must run Skep; add it as a worker, or disable Docker there");
+            }
+            hosts.add(propose(target, role, probed, connector, progress));
+        }
+        return hosts;
+    }
+
+    private static Map<SshTarget, Probed> observe(List<SshTarget> targets, HostConnector connector) throws IOException {
+        Map<SshTarget, Probed> found = new ConcurrentHashMap<>();
+        Map<SshTarget, String> failures = HostTasks.parallel(targets, target -> {
+            HostDriver driver = connector.connect(target, null);
+            try {
+                HostFacts facts = driver.observe();
+                found.put(
+                        target,
+                        new Probed(
+                                driver instanceof SkepHost ? EngineKind.SKEP : EngineKind.DOCKER,
+                                facts,
+                                isWitness(driver, facts)));
+            } finally {
+                driver.api().close();
+            }
+        });
+        if (!failures.isEmpty()) {
+            throw new IOException(failures.entrySet().stream()
+                    .map(failure -> failure.getKey().address() + ": " + failure.getValue())
+                    .collect(Collectors.joining("; ")));
+        }
+        return found;
+    }
+
+    /** Without a leader it cannot tell, and a manager is the safe guess. */
+    private static boolean isWitness(HostDriver driver, HostFacts facts) {
+        try {
+            return "none".equals(facts.daemon().setting("engine"))
+                    && facts.swarm() != null
+                    && facts.swarm().manager()
+                    && new ManagerApi(driver.api())
+                            .node(facts.nodeId())
+                            .labels()
+                            .containsKey(SkepLabel.CLUSTER_WITNESS.key());
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    private static InventoryHost propose(
+            SshTarget target, Role role, Probed probed, HostConnector connector, ProvisionProgress progress) {
+        HostFacts facts = probed.facts();
+        String detected = AddressPlanner.advertised(
+                new InventoryHost(target, role, probed.engine(), "", Map.of(), Map.of()), facts);
+        SwarmFacts swarm = facts.swarm();
+        String advertise =
+                swarm != null && facts.isMember() && !swarm.address().equals(detected) ? swarm.address() : "";
+        // Other computers get the file too.
+        SshTarget listed = connector.runsLocally(target)
+                        && ThisHost.isLoopback(target.host())
+                        && facts.machine().owns(detected)
+                ? new SshTarget(detected, target.user(), 0)
+                : target;
+        InventoryHost host = new InventoryHost(listed, role, probed.engine(), advertise, Map.of(), Map.of());
+        progress.note(target.address() + ": " + facts.machine().operatingSystem() + ", "
+                + facts.machine().architecture() + ", " + AddressPlanner.advertised(host, facts) + ": "
+                + host.engine().text() + " " + role.text());
+        return host;
     }
 }

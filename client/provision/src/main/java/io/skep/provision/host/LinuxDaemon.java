@@ -3,7 +3,7 @@ package io.skep.provision.host;
 import io.skep.common.JsonView;
 
 /** The systemd unit and the paths of a daemon on a Linux host. */
-enum LinuxDaemon {
+public enum LinuxDaemon {
     SKEP("skepd", "skep"),
     DOCKER("docker", "docker");
 
@@ -15,7 +15,7 @@ enum LinuxDaemon {
         this.directoryName = directoryName;
     }
 
-    String unit() {
+    public String unit() {
         return unit;
     }
 
@@ -36,7 +36,7 @@ enum LinuxDaemon {
         return "/var/lib/skep-cluster/" + unit + ".json";
     }
 
-    String dataRoot(JsonView settings) {
+    public String dataRoot(JsonView settings) {
         return settings.text("data-root").startsWith("/") ? settings.text("data-root") : "/var/lib/" + directoryName;
     }
 }

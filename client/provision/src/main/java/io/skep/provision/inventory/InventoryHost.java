@@ -21,6 +21,8 @@ public record InventoryHost(
     /** A node's role in the swarm. */
     public enum Role {
         MANAGER,
+        /** A manager that runs no containers, and passes the leadership on. */
+        WITNESS,
         WORKER;
 
         public String text() {
@@ -44,7 +46,7 @@ public record InventoryHost(
     }
 
     public boolean isManager() {
-        return role == Role.MANAGER;
+        return role != Role.WORKER;
     }
 
     public boolean runsSkep() {

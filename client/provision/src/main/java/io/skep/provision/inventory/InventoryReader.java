@@ -2,6 +2,7 @@ package io.skep.provision.inventory;
 
 import io.skep.common.DurationText;
 import io.skep.common.Subnet;
+import io.skep.common.label.SkepLabel;
 import io.skep.common.network.FloatingAddressSyntax;
 import io.skep.config.DaemonJsonCheck;
 import io.skep.http.JsonText;
@@ -144,6 +145,11 @@ public final class InventoryReader {
         return address;
     }
 
+    /** Returns the ssh user of the hosts that name none; empty for ssh's default. */
+    public static String defaultUser(Path file) throws IOException {
+        return defaultUser(YamlReader.read(file).asMapping("the file").get("user"));
+    }
+
     private static String defaultUser(@Nullable YamlValue value) throws YamlException {
         if (value == null) {
             return "";
@@ -174,9 +180,14 @@ public final class InventoryReader {
             if (first != null) {
                 throw item.position().error("duplicate host " + host.name() + "; it is also on line " + first.line());
             }
+            if (host.role() == Role.WITNESS && hosts.stream().anyMatch(other -> other.role() == Role.WITNESS)) {
+                throw item.position()
+                        .error("a second witness; one is enough to break a tie, so make " + host.name()
+                                + " a manager or a worker");
+            }
             hosts.add(host);
         }
-        if (hosts.stream().noneMatch(InventoryHost::isManager)) {
+        if (hosts.stream().noneMatch(host -> host.role() == Role.MANAGER)) {
             throw value.position().error("no host is a manager; set \"role: manager\" on one, three or five hosts");
         }
         return List.copyOf(hosts);
@@ -210,27 +221,40 @@ public final class InventoryReader {
                         .error("invalid advertise \"" + source.asText("advertise") + "\": expected an IP address");
             }
         }
-        Role role = choice(host, "role", "worker", "manager").equals("manager") ? Role.MANAGER : Role.WORKER;
+        Role role = Role.valueOf(
+                choice(host, "role", "worker", "manager", "witness").toUpperCase(Locale.ROOT));
         EngineKind engine =
                 choice(host, "engine", "skep", "docker").equals("skep") ? EngineKind.SKEP : EngineKind.DOCKER;
-        if (role == Role.MANAGER && engine == EngineKind.DOCKER) {
+        if (role != Role.WORKER && engine == EngineKind.DOCKER) {
             throw host.require("role")
                     .position()
                     .error("a Docker Engine can only be a worker; change the role or the engine");
         }
-        return new InventoryHost(
-                target, role, engine, advertise, labels(host.get("labels")), daemon(host.get("daemon"), engine));
+        Map<String, String> labels = labels(host.get("labels"));
+        Map<String, Object> daemon = daemon(host.get("daemon"), engine);
+        if (role == Role.WITNESS) {
+            labels.put(SkepLabel.CLUSTER_WITNESS.key(), "true");
+            if (!daemon.computeIfAbsent("engine", _ -> "none").equals("none")) {
+                throw host.require("role")
+                        .position()
+                        .error("a witness runs no containers; remove engine from its daemon settings");
+            }
+        }
+        return new InventoryHost(target, role, engine, advertise, labels, daemon);
     }
 
-    private static String choice(Mapping mapping, String key, String usual, String other) throws YamlException {
+    /** The first value is the default. */
+    private static String choice(Mapping mapping, String key, String... values) throws YamlException {
         YamlValue value = mapping.get(key);
         if (value == null) {
-            return usual;
+            return values[0];
         }
         String text = value.asText(key).toLowerCase(Locale.ROOT);
-        if (!text.equals(usual) && !text.equals(other)) {
+        List<String> known = List.of(values);
+        if (!known.contains(text)) {
             throw value.position()
-                    .error("invalid " + key + " \"" + value.asText(key) + "\": expected " + usual + " or " + other);
+                    .error("invalid " + key + " \"" + value.asText(key) + "\": expected "
+                            + String.join(", ", known.subList(0, known.size() - 1)) + " or " + known.getLast());
         }
         return text;
     }

@@ -10,17 +10,7 @@ public final class InventoryWriter {
     public static String write(String name, List<InventoryHost> hosts) {
         StringBuilder text = new StringBuilder("# Edit this file, then run: skep cluster apply\n");
         text.append("name: ").append(scalar(name)).append("\n\nhosts:\n");
-        for (InventoryHost host : hosts) {
-            text.append("  - address: ").append(scalar(host.name())).append('\n');
-            if (!host.target().user().isEmpty()) {
-                text.append("    user: ").append(scalar(host.target().user())).append('\n');
-            }
-            text.append("    role: ").append(host.role().text()).append('\n');
-            text.append("    engine: ").append(host.engine().text()).append('\n');
-            if (!host.advertise().isEmpty()) {
-                text.append("    advertise: ").append(scalar(host.advertise())).append('\n');
-            }
-        }
+        hosts.forEach(host -> text.append(entry(host).indent(2)));
         return text.append("""
                         #   labels: {disk: ssd}
 
@@ -32,6 +22,16 @@ public final class InventoryWriter {
                         # backup:
                         #   repository: sftp:backup@nas:/srv/skep
                         """).toString();
+    }
+
+    /** Returns the lines of one item of the list of hosts. */
+    static String entry(InventoryHost host) {
+        String user = host.target().user();
+        return "- address: " + scalar(host.name()) + "\n"
+                + (user.isEmpty() ? "" : "  user: " + scalar(user) + "\n")
+                + "  role: " + host.role().text() + "\n  engine: "
+                + host.engine().text() + "\n"
+                + (host.advertise().isEmpty() ? "" : "  advertise: " + scalar(host.advertise()) + "\n");
     }
 
     /** Names, addresses and users are validated, and contain no quotes. */

@@ -3,8 +3,10 @@ package io.skep.provision.plan;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.provision.host.DaemonFacts;
+import io.skep.provision.host.LinuxDaemon;
 import io.skep.provision.host.MachineFacts;
 import io.skep.provision.host.MachineFacts.LinkSubnet;
+import io.skep.provision.inventory.InventoryHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,6 +44,8 @@ final class HostChecks {
             } else {
                 checks.checkDocker(host);
             }
+            checks.checkDataRoot(host);
+            checks.checkWitness(host, cluster);
             checks.checkPorts(host);
             checks.checkSubnets(host, cluster);
         }
@@ -150,6 +154,41 @@ final class HostChecks {
                 .ifPresent(problem -> add(host, problem));
         if (host.facts().swarm() != null && host.facts().swarm().manager()) {
             add(host, "it is a manager of a Docker swarm; take that over with skep cluster adopt, or leave it");
+        }
+    }
+
+    /** In an empty directory, the daemon would start outside the cluster and without its volumes. */
+    private void checkDataRoot(HostPlan host) {
+        if (!host.facts().isMember() || host.facts().machine().windows()) {
+            return;
+        }
+        LinuxDaemon daemon = host.host().runsSkep() ? LinuxDaemon.SKEP : LinuxDaemon.DOCKER;
+        String present = daemon.dataRoot(host.facts().daemon().settings()).replaceFirst("/+$", "");
+        String wanted = daemon.dataRoot(new JsonView(host.settings().values())).replaceFirst("/+$", "");
+        if (!present.equals(wanted)) {
+            add(
+                    host,
+                    "data-root cannot change, because " + present
+                            + " has the node's identity and volumes; undo that edit."
+                            + "\nTo keep the data in " + wanted + " instead, do this on the host:"
+                            + "\n1. systemctl disable %1$s.socket %1$s.service, and reboot".formatted(daemon.unit())
+                            + "\n2. move the content of " + present + " there, and bind-mount it at " + present
+                            + " in /etc/fstab"
+                            + "\n3. systemctl enable %1$s.socket %1$s.service, and reboot".formatted(daemon.unit()));
+        }
+    }
+
+    private void checkWitness(HostPlan host, @Nullable ClusterFacts cluster) {
+        ClusterNode node = host.node();
+        if (host.host().role() == InventoryHost.Role.WITNESS
+                && node != null
+                && cluster != null
+                && !"none".equals(host.facts().daemon().setting("engine"))
+                && (node.active() || !cluster.volumesOf(node).isEmpty())) {
+            add(
+                    host,
+                    "a witness runs no containers and keeps no volumes; first run skep node drain " + node.hostname()
+                            + ", and move or release any volumes that stay");
         }
     }
 

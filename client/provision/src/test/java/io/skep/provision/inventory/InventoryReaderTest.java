@@ -75,7 +75,7 @@ final class InventoryReaderTest {
             address: oak   | address: -oProxyCommand=x  | :4: invalid address
             address: oak   | address: a$(id)            | :4: invalid address
             address: oak   | address: -l@oak            | :4: invalid user
-            role: Manager  | role: boss                 | :5: invalid role "boss": expected worker or manager
+            role: Manager  | role: boss                 | :5: invalid role "boss": expected worker, manager or witness
             role: Manager  | role: worker               | :3: no host is a manager
             role: Manager  | address: elm               | :5: duplicate key "address"; it is also on line 4
             - nas          | - OAK                      | :10: duplicate host OAK; it is also on line 3

@@ -27,19 +27,27 @@ final class AdoptionReport implements ProvisionProgress {
     @Override
     public synchronized void note(String text) {
         progress.note(text);
-        add(AdoptionFindings.note(FindingCode.ADOPTION_PROGRESS, text));
+        add(AdoptionFindings.note(FindingCode.ADOPTION_PROGRESS, text), "");
     }
 
     @Override
     public synchronized void finding(Finding finding) {
         progress.finding(finding);
-        add(finding);
+        add(finding, "");
     }
 
-    private void add(Finding finding) {
+    @Override
+    public synchronized void section(String heading, String host, List<Finding> own) {
+        progress.section(heading, host, own);
+        own.forEach(finding -> add(finding, host));
+    }
+
+    private void add(Finding finding, String host) {
         findings.add(JsonFields.object(
                 Map.entry("Code", JsonEnums.name(finding.code())),
                 Map.entry("Severity", AdoptionFindings.severityName(finding.severity())),
+                Map.entry("Host", host),
+                Map.entry("Project", AdoptionFindings.project(finding)),
                 Map.entry("Message", finding.message())));
     }
 

@@ -21,6 +21,13 @@ final class ClusterApplyOptions {
             description = "Skip the 30 s countdown on a terminal before containers are stopped or restarted")
     private boolean confirmed;
 
+    ClusterApplyOptions() {}
+
+    ClusterApplyOptions(ClusterPlanOptions planOptions, boolean confirmed) {
+        this.planOptions = planOptions;
+        this.confirmed = confirmed;
+    }
+
     /** Plans and applies the file. The caller holds the lock of the cluster's directory. */
     void run(
             CommandContext terminal,

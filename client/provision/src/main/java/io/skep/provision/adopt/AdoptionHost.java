@@ -109,7 +109,7 @@ final class AdoptionHost {
         SkepPackage file = packages.choose(facts);
         if (file == null) {
             throw new IOException("there is no Skep package for "
-                    + facts.machine().architecture() + "; build one with bin/package, and name it with --package");
+                    + facts.machine().architecture() + "; name one from a release with --package");
         }
         String problem = file.glibcProblem(facts.machine().glibc());
         if (problem != null) {

@@ -40,6 +40,7 @@ public interface WorkloadAdopter {
      * @param docker what Docker had before it stopped
      * @param engine the API of the host's skepd
      * @param timeout how long an app may take to start
+     * @param logins the header {@code X-Registry-Auth} for each registry that the host was logged in to
      */
     record Target(
             String name,
@@ -49,13 +50,15 @@ public interface WorkloadAdopter {
             ApiClient manager,
             String nodeId,
             Duration timeout,
-            ProvisionProgress progress) {}
+            ProvisionProgress progress,
+            Map<String, String> logins) {}
 
     /**
      * What an adopter will do.
      *
      * @param findings without secret values; those with {@link Finding.Subject#stack} are listed under that project
-     * @param saved JSON for the later steps, which only root can read on the host
+     * @param saved JSON for the later steps, which only root can read on the host. The host's own steps get its fields
+     *     {@code Request} and {@code StackCheck}.
      */
     record Plan(List<Finding> findings, Map<String, ?> saved) {}
 
@@ -82,8 +85,9 @@ public interface WorkloadAdopter {
     JsonView successor(JsonView container, List<JsonView> running, JsonView saved);
 
     /**
-     * Removes what the steps may have created in a cluster that outlasts an undo, in reverse order of the adopters. The
-     * host's skepd has stopped. Deletes no data, and nothing that the cluster had before.
+     * Removes what the steps may have created in a cluster that outlasts an undo, in reverse order of the adopters. It
+     * is tried while the node runs, and repeated after its removal. Deletes no data, and nothing that the cluster had
+     * before.
      */
     void remove(ApiClient manager, DockerSnapshot docker, JsonView saved) throws IOException;
 }

@@ -70,7 +70,7 @@ public final class HostTasks {
         await(timeout, POLL_PERIOD, pending);
     }
 
-    static void await(Duration timeout, Duration period, Pending pending) throws IOException {
+    public static void await(Duration timeout, Duration period, Pending pending) throws IOException {
         long start = System.nanoTime();
         try {
             var _ = PollLoop.every(period).until(_ -> {

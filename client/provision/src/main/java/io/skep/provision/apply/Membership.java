@@ -44,15 +44,7 @@ final class Membership {
     void apply(ClusterPlan plan) throws IOException {
         for (HostPlan founder : plan.with(HostStep.INIT)) {
             progress.status(founder.host().name(), "creating the cluster");
-            hosts.driver(founder.host())
-                    .api()
-                    .post(
-                            "/swarm/init",
-                            Map.of(
-                                    "ListenAddr", listenAddress(founder),
-                                    "AdvertiseAddr", founder.address(),
-                                    "DefaultAddrPool", List.of(plan.addressPool()),
-                                    "SubnetSize", 24));
+            create(hosts.driver(founder.host()).api(), founder.address(), plan.addressPool());
             hosts.useManager(founder.host());
         }
         // A lost manager counts against the quorum, and has the Raft address of its successor.
@@ -65,10 +57,7 @@ final class Membership {
             }
         }
         JsonView tokens = hosts.manager().api().get("/swarm").at("JoinTokens");
-        List<String> managers = hosts.manager().api().get("/nodes").list().stream()
-                .filter(node -> node.text("ManagerStatus", "Reachability").equals("reachable"))
-                .map(node -> node.text("ManagerStatus", "Addr"))
-                .toList();
+        List<String> managers = managerAddresses();
         HostTasks.parallel(plan.hosts(), host -> {
                     if (host.host().isManager()) {
                         raftChange.lock();
@@ -113,13 +102,48 @@ final class Membership {
         }
     }
 
+    static void create(ApiClient api, String address, String addressPool) throws IOException {
+        api.post(
+                "/swarm/init",
+                Map.of(
+                        "ListenAddr",
+                        listenAddress(address),
+                        "AdvertiseAddr",
+                        address,
+                        "DefaultAddrPool",
+                        List.of(addressPool),
+                        "SubnetSize",
+                        24));
+    }
+
+    void joinAsWorker(ApiClient api, String address) throws IOException {
+        join(api, address, hosts.manager().api().get("/swarm").text("JoinTokens", "Worker"), managerAddresses());
+    }
+
+    private List<String> managerAddresses() throws IOException {
+        return hosts.manager().api().get("/nodes").list().stream()
+                .filter(node -> node.text("ManagerStatus", "Reachability").equals("reachable"))
+                .map(node -> node.text("ManagerStatus", "Addr"))
+                .toList();
+    }
+
     /**
      * The join request times out after 20 s, but the daemon continues in the background. A slow host may need that
      * long.
      */
-    private void join(ApiClient api, Map<String, Object> request) throws IOException {
+    private void join(ApiClient api, String address, String token, List<String> managers) throws IOException {
         try {
-            api.post("/swarm/join", request);
+            api.post(
+                    "/swarm/join",
+                    Map.of(
+                            "ListenAddr",
+                            listenAddress(address),
+                            "AdvertiseAddr",
+                            address,
+                            "RemoteAddrs",
+                            managers,
+                            "JoinToken",
+                            token));
         } catch (ApiStatusException e) {
             if (e.code() != ErrorCode.JOIN_PENDING) {
                 throw e;
@@ -150,17 +174,7 @@ final class Membership {
         if (joins) {
             progress.status(
                     host.host().name(), "joining as a " + host.host().role().text());
-            join(
-                    api,
-                    Map.of(
-                            "ListenAddr",
-                            listenAddress(host),
-                            "AdvertiseAddr",
-                            host.address(),
-                            "RemoteAddrs",
-                            managers,
-                            "JoinToken",
-                            token));
+            join(api, host.address(), token, managers);
         }
         if (joins || host.has(HostStep.INIT)) {
             id = SwarmFacts.read(api).nodeId();
@@ -208,8 +222,8 @@ final class Membership {
         }
     }
 
-    private static String listenAddress(HostPlan host) {
-        return host.address().contains(":") ? AddressPlanner.withPort("::", 2377) : "0.0.0.0:2377";
+    private static String listenAddress(String address) {
+        return address.contains(":") ? AddressPlanner.withPort("::", 2377) : "0.0.0.0:2377";
     }
 
     private void demote(String id) throws IOException {

@@ -2,6 +2,7 @@ package io.skep.provision.apply;
 
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
+import java.util.List;
 
 /** Receives progress reports, from several threads. */
 public interface ProvisionProgress {
@@ -10,6 +11,12 @@ public interface ProvisionProgress {
 
     /** Reports a line that must stay visible. */
     void note(String text);
+
+    /** Reports a part of an adoption's plan. {@code host} is empty if it is about the cluster. */
+    default void section(String heading, String host, List<Finding> findings) {
+        note(heading + ":");
+        findings.forEach(finding -> note("  " + AdoptionFindings.line(finding)));
+    }
 
     /** Reports a finding of an adoption. */
     default void finding(Finding finding) {

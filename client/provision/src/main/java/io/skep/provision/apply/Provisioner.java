@@ -92,7 +92,10 @@ public final class Provisioner {
 
     /** Observes the hosts and returns the plan. Changes nothing. */
     public ClusterPlan plan() throws IOException {
-        Observation observed = hosts.observe();
+        return plan(hosts.observe());
+    }
+
+    ClusterPlan plan(Observation observed) throws IOException {
         ClusterPlan plan = DataRootCheck.extend(AddressCheck.between(hosts).extend(planChanges(observed)), hosts);
         Inventory.BackupTarget backup = inventory.backup();
         if (backup != null && backup.sftp() != null && plan.steps().containsKey(ClusterStep.BACKUP_TARGET)) {
@@ -104,7 +107,12 @@ public final class Provisioner {
                 .extend(plan, observed.cluster() != null && observed.cluster().replicatesVolumes());
     }
 
-    private ClusterPlan planHosts(Observation observed, List<SkepPackage> packages) throws IOException {
+    /** Returns the steps for hosts that still run Docker. */
+    public NodeAdmission admission() {
+        return new NodeAdmission(hosts, this, local, progress);
+    }
+
+    ClusterPlan planHosts(Observation observed, List<SkepPackage> packages) throws IOException {
         ClusterCertificates certificates = local.certificates();
         Set<String> dockerHosts = observed.hosts().entrySet().stream()
                 .filter(host -> !host.getKey().runsSkep())
@@ -283,7 +291,7 @@ public final class Provisioner {
                 .anyMatch(host::has);
     }
 
-    private void prepare(HostPlan host) throws IOException {
+    void prepare(HostPlan host) throws IOException {
         HostDriver driver = hosts.driver(host.host());
         String name = host.host().name();
         if (host.has(HostStep.FIREWALL)) {
@@ -398,15 +406,7 @@ public final class Provisioner {
             manager.restoreHeartbeat();
         }
         if (plan.steps().containsKey(ClusterStep.VOLUME_POLICY)) {
-            // A node reports its new feature level a moment after its restart.
-            HostTasks.await(local.timeout(), () -> {
-                printWarnings(manager.api()
-                        .call(VolumeRoutes.SET_POLICY
-                                .at()
-                                .withBody(new VolumePolicyStatus.Change(inventory.volumePolicy())))
-                        .warnings());
-                return "";
-            });
+            setVolumePolicy(manager);
         }
         Inventory.BackupTarget backup = inventory.backup();
         if (backup != null && plan.steps().containsKey(ClusterStep.BACKUP_TARGET)) {
@@ -419,6 +419,18 @@ public final class Provisioner {
                     .warnings());
             progress.status("cluster", "backs up to " + backup.repository());
         }
+    }
+
+    void setVolumePolicy(ManagerApi manager) throws IOException {
+        // A node reports its new feature level a moment after its restart.
+        HostTasks.await(local.timeout(), () -> {
+            printWarnings(manager.api()
+                    .call(VolumeRoutes.SET_POLICY
+                            .at()
+                            .withBody(new VolumePolicyStatus.Change(inventory.volumePolicy())))
+                    .warnings());
+            return "";
+        });
     }
 
     private RepositoryAccess repository(Inventory.BackupTarget backup) throws IOException {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,11 @@ public final class HostConnector {
         return (engine == null ? runsDocker : engine == EngineKind.DOCKER)
                 ? new LinuxDockerHost(shell, clock)
                 : new SkepHost(shell, clock);
+    }
+
+    /** Gives a connected host another name, under which it does not ask for its sudo password again. */
+    public void alias(SshTarget connected, SshTarget other) {
+        shells.put(other, Objects.requireNonNull(shells.get(connected)));
     }
 
     /** Returns whether a connected host is this one, and is reached without ssh. */

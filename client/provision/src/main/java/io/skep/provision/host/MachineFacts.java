@@ -2,6 +2,7 @@ package io.skep.provision.host;
 
 import io.skep.common.Subnet;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -64,6 +65,34 @@ public record MachineFacts(
         String name = hostname.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.-]", "-");
         String valid = name.matches("(?!ca$)[a-z0-9](.*[a-z0-9])?") ? name : "host-" + name + "0";
         return valid.substring(0, Math.min(valid.length(), 63));
+    }
+
+    /** Returns the facts as they will be once dockerd has stopped. The ports of its containers stay in use. */
+    public MachineFacts withoutDocker() {
+        Map<String, String> others = new HashMap<>(listeners);
+        others.remove("2376/tcp", "dockerd");
+        return new MachineFacts(
+                windows,
+                hostname,
+                machineId,
+                operatingSystem,
+                architecture,
+                kernel,
+                glibc,
+                systemd,
+                apt,
+                clockOffset,
+                sshAddress,
+                addresses,
+                routes,
+                others,
+                missingModules,
+                missingPackages,
+                replicationPackages,
+                firewall,
+                firewallRules,
+                runningUnits,
+                new DockerPresence(List.of(), List.of(), docker.besideSkep(), false));
     }
 
     public boolean owns(String address) {

@@ -5,8 +5,10 @@ import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -53,6 +55,14 @@ public final class SkepHost extends LinuxHost {
     public void install(SkepPackage file, List<String> dependencies) throws IOException {
         api().close();
         run(LinuxScript.install(file, dependencies));
+    }
+
+    /** Validates the configuration of a stopped daemon, and records that it needs no restart. */
+    public void confirmStoppedConfiguration() throws IOException {
+        var _ = shell().run(
+                        HostScripts.load() + "lock\nquietly skepd --validate\nrm -f \"$state/skepd.restart\"\n",
+                        Map.of(),
+                        Duration.ofMinutes(30));
     }
 
     /** Completes an installation, and deletes the previous version. */

@@ -147,7 +147,7 @@ public final class SkepPackage {
     }
 
     /** Caches the checksum, so that the file is hashed once for all hosts. */
-    synchronized String sha256() throws IOException {
+    public synchronized String sha256() throws IOException {
         if (sha256 != null) {
             return sha256;
         }

@@ -5,9 +5,11 @@ import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.MachineFacts;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.inventory.InventoryHost;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,24 @@ public record HostPlan(
         Map<HostStep, String> steps) {
     public boolean has(HostStep step) {
         return steps.containsKey(step);
+    }
+
+    /** Returns a plan with only some of the steps. */
+    public HostPlan withSteps(Predicate<HostStep> kept) {
+        Map<HostStep, String> some = new LinkedHashMap<>(steps);
+        some.keySet().removeIf(kept.negate());
+        return new HostPlan(
+                host,
+                facts,
+                node,
+                replaced,
+                address,
+                certificateNames,
+                settings,
+                rules,
+                dependencies,
+                skepPackage,
+                some);
     }
 
     /** Returns whether the host may store replicas of volumes. */

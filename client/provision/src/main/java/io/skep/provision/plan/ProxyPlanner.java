@@ -50,7 +50,7 @@ public final class ProxyPlanner {
     }
 
     /** Returns the ports of a host's proxy, if it has one. Without the key, a new host follows the cluster. */
-    List<Integer> ports(InventoryHost host, @Nullable ClusterFacts cluster) {
+    public List<Integer> ports(InventoryHost host, @Nullable ClusterFacts cluster) {
         if (!host.runsSkep()) {
             return List.of();
         }

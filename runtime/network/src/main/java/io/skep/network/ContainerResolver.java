@@ -36,6 +36,11 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
     }
 
     @Override
+    public boolean isCatchingUp() {
+        return networks.cluster().isCatchingUp(client.containerId());
+    }
+
+    @Override
     public boolean isPreferred(InetAddress address) {
         String text = Subnet.text(address);
         return networks.taskNames(client.containerName()).isPresent()

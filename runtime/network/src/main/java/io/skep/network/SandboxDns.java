@@ -37,6 +37,15 @@ final class SandboxDns {
         start(live);
     }
 
+    /** Starts the server of a container that has outlived the previous daemon. */
+    void restore(LiveSandbox live) throws IOException {
+        start(live);
+        EmbeddedDnsServer server = live.dnsServer();
+        if (server != null) {
+            server.redirectExistingFlows();
+        }
+    }
+
     /** Starts the server from the settings in the sandbox, unless it runs or is not needed. */
     void start(LiveSandbox live) throws IOException {
         boolean needed = live.endpoints().stream()

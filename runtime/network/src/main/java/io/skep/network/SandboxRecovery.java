@@ -72,7 +72,7 @@ final class SandboxRecovery {
         for (LiveSandbox live : sandboxes.all()) {
             restoreProxyRoute(live);
             try {
-                dns.start(live);
+                dns.restore(live);
             } catch (IOException e) {
                 LOG.error(
                         "dns: failed to start the embedded server of container {}: {}",

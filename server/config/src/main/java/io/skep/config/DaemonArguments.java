@@ -156,7 +156,7 @@ public final class DaemonArguments {
                 .sorted(Comparator.comparing(DaemonFlag::name))
                 .forEach(flag -> describe(flag, defaultOf(flag, defaults), text));
         return text.append(
-                        "\nThese options can also be set in the configuration file: see docs/reference/daemon-json.md.\n")
+                        "\nThese options can also be set in the configuration file: see the manual's reference of daemon.json.\n")
                 .toString();
     }
 

@@ -24,6 +24,7 @@ import io.skep.config.Configuration.LogLevel;
 import io.skep.config.Configuration.TlsMode;
 import io.skep.config.ConfigurationException;
 import io.skep.config.LoadedConfiguration;
+import io.skep.daemon.adopt.DockerGuard;
 import io.skep.daemon.hardware.HardwareMonitor;
 import io.skep.daemon.metrics.MetricSources;
 import io.skep.daemon.metrics.MetricsServer;
@@ -66,6 +67,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -92,6 +94,8 @@ final class Daemon {
     private static final String WITHOUT_EXECUTOR = "Skep runs no containers on this node: ";
     private static final Duration CERTIFICATE_CHECK = Duration.ofSeconds(2);
     private static final Duration CLOCK_CHECK = Duration.ofSeconds(2);
+    private static final Path DOCKER_SOCKET = Path.of("/run/docker.sock");
+    private static final Duration SOCKET_CHECK = Duration.ofSeconds(2);
     private static final Duration LAN_CHECK = Duration.ofSeconds(5);
     private static final Duration EXPIRY_CHECK = Duration.ofHours(1);
 
@@ -252,6 +256,7 @@ final class Daemon {
             startProxyTasks();
         });
         listeners.open(server);
+        protectDockerSocket();
         schedule(UsageSampler.PERIOD, new UsageSampler(usage, engine, configuration.dataRoot(), clock)::check);
         HeapTrimmer heap = HeapTrimmer.ofThisProcess();
         schedule(HeapTrimmer.PERIOD, () -> {
@@ -260,6 +265,24 @@ final class Daemon {
             }
         });
         Signals.handle("HUP", () -> housekeeping.execute(this::reload));
+    }
+
+    /** A daemon that systemd has given Docker's socket has replaced Docker on this host. */
+    private void protectDockerSocket() {
+        try {
+            Optional<ApiSocketFile> socket =
+                    ApiSocketFile.find(serviceManager.select("skepd.socket"), DOCKER_SOCKET, configuration.execRoot());
+            if (socket.isPresent()) {
+                schedule(SOCKET_CHECK, socket.get()::check);
+                if (new DockerGuard(Path.of("/")).guard()) {
+                    serviceManager.reloadUnits();
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("failed to keep Docker Engine from starting beside Skep: {}", e.toString());
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Registers the work that runs on the leader. */

@@ -79,28 +79,35 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
 
     /** Returns whether systemd is shutting the host down, as opposed to stopping or restarting this service. */
     boolean isHostShuttingDown() throws InterruptedException {
-        Optional<String> systemctl = SearchPath.find("systemctl");
-        if (notifySocket.isEmpty() || systemctl.isEmpty()) {
-            return false;
-        }
-        ProcessBuilder query =
-                new ProcessBuilder(systemctl.get(), "is-system-running").redirectError(ProcessBuilder.Redirect.DISCARD);
-        // systemctl would report its own exit status there.
-        query.environment().remove("NOTIFY_SOCKET");
         try {
-            Process process = query.start();
-            try (InputStream state = process.getInputStream()) {
-                if (!process.waitFor(QUERY_TIMEOUT)) {
-                    process.destroyForcibly();
-                    throw new IOException("timed out");
-                }
-                return new String(state.readAllBytes(), StandardCharsets.UTF_8)
-                        .strip()
-                        .equals("stopping");
-            }
+            return systemctl("is-system-running").equals("stopping");
         } catch (IOException e) {
             LOG.warn("failed to ask systemd whether the host is shutting down; containers keep running", e);
             return false;
+        }
+    }
+
+    void reloadUnits() throws IOException, InterruptedException {
+        var _ = systemctl("daemon-reload");
+    }
+
+    /** Returns a command's output, which is empty without systemd. */
+    private String systemctl(String command) throws IOException, InterruptedException {
+        Optional<String> systemctl = SearchPath.find("systemctl");
+        if (notifySocket.isEmpty() || systemctl.isEmpty()) {
+            return "";
+        }
+        ProcessBuilder builder =
+                new ProcessBuilder(systemctl.get(), command).redirectError(ProcessBuilder.Redirect.DISCARD);
+        // systemctl would report its own exit status there.
+        builder.environment().remove("NOTIFY_SOCKET");
+        Process process = builder.start();
+        try (InputStream output = process.getInputStream()) {
+            if (!process.waitFor(QUERY_TIMEOUT)) {
+                process.destroyForcibly();
+                throw new IOException("systemctl " + command + " timed out");
+            }
+            return new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
         }
     }
 

@@ -69,7 +69,7 @@ final class CheckpointRestorer implements VolumeWorker {
         if (!paths.checkpoints().exists(claim, id)) {
             throw new IOException("the copy of " + claim.getHostPath()
                     + " from before the update is missing; check that its disk is mounted,"
-                    + " or restore a backup with \"skep volume restore " + claim.getName() + "\"");
+                    + " or restore a backup, if it has one, with \"skep volume restore " + claim.getName() + "\"");
         }
         if (paths.checkpoints().isRestorable(claim, id)) {
             paths.requireUnused(claim);
@@ -81,7 +81,8 @@ final class CheckpointRestorer implements VolumeWorker {
         Volume volume = volumes.get().find(name);
         if (volume == null || !checkpoints.exists(volume, id)) {
             throw new IOException("the copy of volume " + name
-                    + " from before the update is missing; restore a backup with \"skep volume restore " + name + "\"");
+                    + " from before the update is missing; restore a backup, if it has one, with \"skep volume restore "
+                    + name + "\"");
         }
         List<ContainerRecord> running = users.get().running(name, _ -> true);
         if (!running.isEmpty() && checkpoints.isRestorable(volume, id)) {

@@ -298,6 +298,9 @@ final class EngineController implements TaskController {
         CreateContainer create = SharedVolumeAccess.withLabels(wanted.create(), task);
         requireMountSources(create.getHostConfig(), cancellation);
         executor.volumes().require(task);
+        executor.volumes()
+                .requireNoneInDocker(
+                        task, create.getHostConfig(), executor.node().hostname());
         executor.certificates().write(task);
         if (!pulled) {
             pullFailure = pull(wanted, cancellation);

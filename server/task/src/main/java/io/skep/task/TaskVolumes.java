@@ -5,11 +5,17 @@ import io.skep.agent.exec.VolumeClaims;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.EngineException;
 import io.skep.common.MountLabels;
+import io.skep.common.SharedVolumeTerms;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateContainer;
+import io.skep.engine.record.HostConfig;
+import io.skep.engine.record.Mount;
 import io.skep.engine.record.Volume;
+import io.skep.engine.record.VolumeOptions;
+import io.skep.engine.volume.DockerEngineVolumes;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
@@ -23,6 +29,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,6 +45,7 @@ final class TaskVolumes {
     private final Supplier<Volumes> volumes;
     private final Supplier<Containers> containers;
     private final WriterAdmission writers;
+    private final DockerEngineVolumes dockerVolumes = new DockerEngineVolumes(Path.of("/"));
 
     TaskVolumes(Supplier<Volumes> volumes, Supplier<Containers> containers) {
         this.containers = containers;
@@ -100,6 +108,34 @@ final class TaskVolumes {
                 Files.setAttribute(Files.createDirectories(Path.of(volume.getMountpoint())), "unix:mode", 0755);
             }
         }
+    }
+
+    /** Checks that no volume would be created empty beside its data in a Docker Engine, unless it was released. */
+    void requireNoneInDocker(Task task, HostConfig host, String node) throws TaskFailure {
+        for (Mount mount : host.getMountsList()) {
+            String name = mount.getSource();
+            if (!mount.getType().equals("volume")
+                    || name.isEmpty()
+                    || !isForLocalData(mount.getVolumeOptions())
+                    || find(name) != null) {
+                continue;
+            }
+            boolean released = task.getVolumeClaimsList().stream()
+                    .anyMatch(claim -> claim.getName().equals(name) && claim.getGeneration() > 1);
+            Optional<Path> data = released ? Optional.empty() : dockerVolumes.find(name);
+            if (data.isPresent()) {
+                throw TaskFailure.waiting(
+                        WaitingReason.VOLUME_IN_DOCKER,
+                        DockerEngineVolumes.advice(name, data.get().toString(), node));
+            }
+        }
+    }
+
+    private static boolean isForLocalData(VolumeOptions options) {
+        return Set.of("", "local").contains(options.getDriverConfig().getName())
+                && options.getDriverConfig().getOptionsCount() == 0
+                && !Set.of("ephemeral", SharedVolumeTerms.SHARED)
+                        .contains(options.getLabelsOrDefault(SkepLabel.VOLUME.key(), ""));
     }
 
     /** Checks and marks the volumes of a task whose container exists. */

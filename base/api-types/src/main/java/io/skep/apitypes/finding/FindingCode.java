@@ -337,6 +337,8 @@ public enum FindingCode {
     HOST_CHECK_SKIPPED(Category.HOST),
     /** The daemon did not respond. */
     HOST_DAEMON_UNRESPONSIVE(Category.HOST),
+    /** Another program has replaced or deleted the API socket. */
+    HOST_SOCKET_REPLACED(Category.HOST),
     /** The kernel is too old. */
     HOST_KERNEL_TOO_OLD(Category.HOST),
     /** Required kernel modules are missing. */

@@ -50,6 +50,8 @@ public enum WaitingReason {
     VOLUME_NOT_SHARED(false),
     /** Its pinned volume is missing on the node. */
     VOLUME_MISSING(false),
+    /** Its volume would be new, but a Docker Engine on the node has data under that name. */
+    VOLUME_IN_DOCKER(false),
     /** The node has another generation of its volume. */
     VOLUME_GENERATION(false),
     /** Its volume is still replicated on the node. */

@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  * @param pathsWithFiles those of the request's {@code Paths} that a service mounts and that have files on a node
  * @param olderImages by service name, a warning if a new service has an older image than the one that last used the
  *     stack's data
+ * @param missingVolumes the named volumes that no service mounts yet, and that no responding Skep node has
  */
 public record StackCheckResult(
         List<Rejection> errors,
         List<Service> services,
         List<ChangedPath> dataChanges,
         List<String> pathsWithFiles,
-        @OmitEmpty Map<String, String> olderImages) {
+        @OmitEmpty Map<String, String> olderImages,
+        @OmitEmpty List<String> missingVolumes) {
     /**
      * An object whose request would fail.
      *

@@ -2,6 +2,8 @@ package io.skep.apitypes.volume;
 
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import java.util.List;
+import java.util.Map;
 
 /** The requests that managers send to a node about its volumes. */
 public final class LocalVolumeCalls {
@@ -31,6 +33,12 @@ public final class LocalVolumeCalls {
                     "POST", "/skep/local-volumes/project")
             .withQuery(ProjectNode.Query.class)
             .returnsNoBody(204);
+
+    /** Finds the volumes whose data a Docker Engine on the node has. Needs feature level 7. */
+    public static final ApiRoute<None, DockerVolumeNames, DockerVolumeDirectories> IN_DOCKER = ApiRoute.of(
+                    "POST", "/skep/local-volumes/in-docker")
+            .takes(DockerVolumeNames.class)
+            .returns(DockerVolumeDirectories.class);
 
     /** Receives the data of an import. */
     public static final ApiRoute<VolumeImportQuery, None, None> IMPORT = ApiRoute.of(
@@ -97,4 +105,18 @@ public final class LocalVolumeCalls {
      * @param replace as in {@link VolumeExportQuery}
      */
     public record HostPathExportQuery(String source, String path, boolean replace) {}
+
+    /**
+     * The volumes to look for.
+     *
+     * @param names their names
+     */
+    public record DockerVolumeNames(List<String> names) {}
+
+    /**
+     * The volumes that have files.
+     *
+     * @param directories their data directories, by name
+     */
+    public record DockerVolumeDirectories(Map<String, String> directories) {}
 }

@@ -33,8 +33,9 @@ final class ClusterPlanOptions {
     @Option(
             names = "--package",
             paramLabel = "PATH",
-            description = "A package from bin/package, or a directory of them (repeatable; default: those beside the"
-                    + " cluster file, and those of this skep's release or build)")
+            description =
+                    "A Skep package (.deb or .tar.gz), or a directory of them (repeatable; default: those beside the"
+                            + " cluster file, and those of this skep's release or build)")
     private List<Path> packages = new ArrayList<>();
 
     @Option(
@@ -133,7 +134,7 @@ final class ClusterPlanOptions {
                 .start();
         String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (script.onExit().join().exitValue() != 0) {
-            throw new IOException("failed to make a package; build one with bin/package, and name it with --package");
+            throw new IOException("failed to make a package; name one from a release with --package");
         }
         made.addAll(SkepPackage.find(Path.of(output.strip())));
         return true;

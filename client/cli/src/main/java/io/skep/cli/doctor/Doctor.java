@@ -377,7 +377,7 @@ public final class Doctor {
                                     FindingCode.HOST_CERTIFICATE_UNUSABLE,
                                     CERTIFICATES,
                                     String.valueOf(e.getMessage()),
-                                    "create them with skep certs, see docs/guides/certificates.md"));
+                                    "create them with skep certs; see skep certs --help"));
         }
     }
 

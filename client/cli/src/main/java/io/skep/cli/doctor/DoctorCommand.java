@@ -8,6 +8,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
+import io.skep.common.ShellWords;
 import io.skep.config.Configuration;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;
@@ -26,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -170,12 +173,13 @@ public final class DoctorCommand implements Callable<Integer> {
             findings.addAll(doctor.lowMemory(HostMachine.memoryBytes()));
             findings.add(clock(LinuxClock.isSynchronized()));
             findings.addAll(doctor.ports());
+            findings.addAll(SocketFindings.of(Path.of("/")));
             findings.addAll(FirewallFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
             findings.add(doctor.mtu());
         }
         findings.addAll(doctor.certificates(terminal.clock().instant()));
         findings.add(doctor.disk());
-        findings.add(java());
+        findings.add(java(System.getProperty("java.library.path", "")));
         ConditionFindings.addTo(findings, ConditionFindings.of(configuration.hosts(), System.getenv("DOCKER_HOST")));
         return findings;
     }
@@ -201,17 +205,21 @@ public final class DoctorCommand implements Callable<Integer> {
                         "apt install systemd-timesyncd, then timedatectl set-ntp true");
     }
 
-    /** Reports the running JVM, and warns if the package lacks its AOT cache. */
-    private static Finding java() {
+    /**
+     * Reports the running JVM, and warns if the daemon's package lacks its AOT cache.
+     *
+     * @param libraryPath only in that package is it {@code HOME/program/BUILD/native}
+     */
+    static Finding java(String libraryPath) {
         String what = Runtime.version() + " in " + System.getProperty("java.home");
-        // Only the launcher of the daemon's package sets this property to the build's directory of native libraries.
-        String libraries = System.getProperty("java.library.path", "");
-        return !libraries.endsWith("/native") || Files.exists(Path.of(libraries).resolveSibling("aot.flags"))
+        Matcher installed = Pattern.compile("(/.*)/program/[^/]+/native").matcher(libraryPath);
+        return !installed.matches() || Files.exists(Path.of(libraryPath).resolveSibling("aot.flags"))
                 ? DoctorFindings.ok("java", what)
                 : DoctorFindings.warn(
                         FindingCode.HOST_AOT_CACHE_MISSING,
                         "java",
                         what + ", without the AOT cache for faster startup",
-                        "run bin/lib/train in Skep's installation directory, with 450 MiB of memory available");
+                        "with 450 MiB of memory available, run as root: "
+                                + ShellWords.quote(installed.group(1) + "/bin/lib/train"));
     }
 }

@@ -36,7 +36,7 @@ record GuestFindings(Path root) {
                     FindingCode.HOST_UNPRIVILEGED_CONTAINER,
                     "container",
                     "this host is an unprivileged container, so it needs nesting, and cannot hold shipped files, NFS volumes or replicas",
-                    "prefer a virtual machine; see docs/getting-started/virtual-machines.md"));
+                    "prefer a virtual machine; see the manual's page on virtual machines"));
         }
         return isContainer()
                 ? Optional.of(DoctorFindings.ok(

@@ -77,12 +77,7 @@ public final class StatusCommand implements Callable<Integer> {
             if (i <= detailed) {
                 out.println();
             }
-            String object = (printable(finding.objectType()) + " " + printable(finding.name())).strip();
-            out.printf(
-                    "%-9s %s%s%n",
-                    finding.severity(),
-                    object.isEmpty() ? "" : object + ": ",
-                    printable(UserErrorText.clean(finding.message())));
+            out.println(headline(finding));
             if (i < detailed) {
                 finding.details().forEach(line -> out.println("  " + UserErrorText.clean(printable(line))));
                 WhyCommand.printHints(finding.hints(), out);
@@ -99,6 +94,16 @@ public final class StatusCommand implements Callable<Integer> {
         }
     }
 
+    /** A finding about the whole cluster has no object. */
+    static String headline(StatusEntry finding) {
+        String object = (printable(finding.objectType()) + " " + printable(finding.name())).strip();
+        return "%-9s %s%s"
+                .formatted(
+                        finding.severity(),
+                        object.isEmpty() ? "" : object + ": ",
+                        printable(UserErrorText.clean(finding.message())));
+    }
+
     private static void printNotices(List<StatusEntry> notices, boolean all, PrintWriter out) {
         int shown = all ? notices.size() : Math.min(notices.size(), DETAILED_MAX);
         for (int i = 0; i < shown; i++) {
@@ -106,12 +111,7 @@ public final class StatusCommand implements Callable<Integer> {
             if (all || i == 0) {
                 out.println();
             }
-            out.printf(
-                    "%-9s %s %s: %s%n",
-                    "NOTICE",
-                    printable(notice.objectType()),
-                    printable(notice.name()),
-                    printable(UserErrorText.clean(notice.message())));
+            out.println(headline(notice));
             if (all) {
                 WhyCommand.printHints(notice.hints(), out);
             }

@@ -265,4 +265,13 @@ class DoctorTest {
                         .configuration(),
                 Set.of(programs)::contains);
     }
+
+    @Test
+    void onlyAnInstalledDaemonIsToldToCreateItsAotCache(@TempDir Path home) {
+        assertThat(DoctorFindings.line(DoctorCommand.java(home + "/program/7/native")))
+                .contains("as root: " + home + "/bin/lib/train");
+        for (String other : List.of("", "/usr/lib", home + "/target/dist/7/native")) {
+            assertThat(DoctorFindings.line(DoctorCommand.java(other))).doesNotContain("AOT");
+        }
+    }
 }

@@ -1,11 +1,13 @@
 package io.skep.compose.deploy;
 
 import io.skep.apitypes.stack.StackCheckResult;
+import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +23,33 @@ final class DataWarnings {
                 .map(source -> MountLabels.normalized(source.text()))
                 .distinct()
                 .toList();
+    }
+
+    /**
+     * Reports the external volumes that do not exist.
+     *
+     * @param required whether that is an error, as in Docker Compose; in a swarm, a node creates the volume
+     */
+    static void reportExternalVolumes(
+            StackModel stack, StackCheckResult dryRun, boolean required, Diagnostics diagnostics) {
+        Set<String> missing = new HashSet<>(dryRun.missingVolumes());
+        for (StackModel.Service service : stack.services()) {
+            for (JsonView mount : new JsonView(service.spec()).list(SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")) {
+                String name = mount.text("Source");
+                if (mount.at("VolumeOptions", "Labels").has(StackModel.NAMESPACE) || !missing.remove(name)) {
+                    continue;
+                }
+                String problem = "external volume " + name + " not found on the Skep nodes that respond";
+                String fix = "; check its name, copy its data with \"skep volume import " + name
+                        + " DIRECTORY\", or create it with \"skep volume create " + name + "\"";
+                ComposeNode origin = service.origin().get("volumes");
+                if (required) {
+                    diagnostics.error(origin, problem + fix);
+                } else {
+                    diagnostics.warning(origin, problem + ", so it may start empty" + fix);
+                }
+            }
+        }
     }
 
     /** Returns the data that the stack leaves behind. */

@@ -289,6 +289,8 @@ public final class StackPlanner {
                     "the cluster rejects " + object + ": " + error.message());
         }
         diagnostics.requireNoErrors();
+        DataWarnings.reportExternalVolumes(stack, response, options.pull() != null, diagnostics);
+        diagnostics.requireNoErrors();
         return response;
     }
 

@@ -24,7 +24,9 @@ public record DockerPresence(List<String> running, List<String> enabled, boolean
         }
         return "Docker is " + (running.isEmpty() ? "stopped, but enabled" : "running") + " (" + describe(all())
                 + "), and Skep needs its socket; "
-                + (unmanaged().isEmpty() ? "set \"engine: docker\" to keep it, or " : "")
+                + (unmanaged().isEmpty()
+                        ? "move its containers and data into Skep with skep cluster adopt, set \"engine: docker\" to keep it, or "
+                        : "")
                 + "stop it and its containers: " + stopCommand();
     }
 

@@ -226,6 +226,13 @@ public final class ClusterPlanner {
             warnings.add(
                     "with fewer than three managers, the cluster accepts no commands while one restarts; containers keep running");
         }
+        if (hosts.stream()
+                .anyMatch(host -> host.host().runsSkep()
+                        && host.settings().runsContainers()
+                        && host.isServing()
+                        && (host.has(HostStep.UPGRADE) || host.has(HostStep.CONFIGURE)))) {
+            warnings.add("while skepd restarts, DNS lookups in its containers wait, and may fail on a slow host");
+        }
     }
 
     private void planSettings() {

@@ -103,13 +103,13 @@ final class PlannedChangesTest {
             backup: {repository: /backups, keep-last: 3} | ``                                       | ``
             backup: {repository: /backups, keep-last: 4} | cluster: schedule backups to /backups    | ``
             backup: {repository: /other}             | cluster: schedule backups to /other      | ``
-            lan-domain: lan                          | oak: change lan-domain in daemon.json; restart skepd | with fewer than three managers, the cluster accepts no commands while one restarts; containers keep running
+            lan-domain: lan                          | oak: change lan-domain in daemon.json; restart skepd | with fewer than three managers, the cluster accepts no commands while one restarts; containers keep running / while skepd restarts, DNS lookups in its containers wait, and may fail on a slow host
             """)
     void changesClusterSettings(String topLevel, String changes, String warnings) throws IOException {
         ClusterPlan plan = withLeader().plan(topLevel);
 
         assertThat(String.join("\n", plan.changes())).isEqualTo(changes);
-        assertThat(String.join("\n", plan.warnings())).isEqualTo(warnings);
+        assertThat(String.join(" / ", plan.warnings())).isEqualTo(warnings);
     }
 
     @ParameterizedTest

@@ -34,7 +34,7 @@ public final class VolumeClaims {
             throw TaskFailure.waiting(
                     WaitingReason.VOLUME_MISSING,
                     "pinned volume " + name + " is missing on this node; put it back, restore a"
-                            + " backup, or start empty with \"skep volume release " + name + "\"");
+                            + " backup if it has one, or start empty with \"skep volume release " + name + "\"");
         }
         if (exists
                 && generation != 0
@@ -44,7 +44,7 @@ public final class VolumeClaims {
                     WaitingReason.VOLUME_GENERATION,
                     "this node has generation " + generation + " of volume " + name
                             + ", and the task needs generation " + claim.getGeneration() + "; use this copy with"
-                            + " \"skep volume adopt " + name + " --node NODE\", or restore a backup");
+                            + " \"skep volume adopt " + name + " --node NODE\", or restore a backup if it has one");
         }
     }
 }

@@ -63,7 +63,7 @@ public final class StackUpdateFindings {
                                         Finding.Severity.NOTICE,
                                         Finding.Subject.stack(stack),
                                         StrandedCopies.describe(state, move),
-                                        new Hint("if you need the earlier data, restore a backup", ""))
+                                        new Hint("if you need the earlier data and have a backup, restore that", ""))
                                 .withKey("copy " + move.getTargetId())))
                 .distinct();
     }

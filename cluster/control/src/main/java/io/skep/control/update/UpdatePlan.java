@@ -97,8 +97,9 @@ final class UpdatePlan {
                 VolumeRecord volume = before.volumes().get(claim.getName());
                 String problem = volume == null ? null : data.problem(volume);
                 if (volume == null || !isSame(volume, work, claim)) {
-                    obstacles.add("volume " + claim.getName()
-                            + " was moved, restored or removed after the update; restore a backup instead");
+                    obstacles.add(
+                            "volume " + claim.getName()
+                                    + " was moved, restored or removed after the update; restore a backup instead, if it has one");
                 } else if (problem != null) {
                     obstacles.add("volume " + claim.getName() + " " + problem);
                 } else {

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.apitypes.finding.Hint;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
@@ -85,6 +86,20 @@ public final class BackupRecords {
             }
         }
         return next.build();
+    }
+
+    /** Returns whether to advise a restore. A restored record may be older than its volume's first backup. */
+    public static boolean mayHaveBackup(VolumeRecord volume) {
+        return volume.hasLastBackup()
+                || volume.hasRestored()
+                || (volume.hasJob() && volume.getBackupError().isEmpty());
+    }
+
+    /** Returns the advice to restore a volume on another node, unless it has no backup. */
+    static List<Hint> restoreHints(VolumeRecord volume) {
+        return mayHaveBackup(volume)
+                ? List.of(new Hint("restore a backup", "skep volume restore " + volume.getName() + " --to NODE"))
+                : List.of();
     }
 
     /** Returns the verdict on the latest backup. It is empty if an older node or leader made that. */

@@ -75,7 +75,7 @@ public final class FormerImages {
                                 name,
                                 "service " + name + " last ran " + former + " on the stack's data, which the older "
                                         + UpdatedImages.withoutDigest(image) + " may not read; set the image to "
-                                        + former + ", or restore a backup"));
+                                        + former + ", or restore a backup if you have one"));
             }
         }
         return warnings;

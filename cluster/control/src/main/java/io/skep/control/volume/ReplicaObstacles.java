@@ -44,7 +44,7 @@ public final class ReplicaObstacles {
         if (isStandbyUsable(volume)) {
             choices.add(adoptStandby(state, volume));
         }
-        choices.add(new Hint("restore a backup", "skep volume restore " + volume.getName() + " --to NODE"));
+        choices.addAll(BackupRecords.restoreHints(volume));
         String cause = Replicas.isInSync(volume)
                 ? pair.getObstacle()
                 : pair.getStandbyId().isEmpty() ? "it has no standby" : "its standby lacks acknowledged writes";

@@ -154,8 +154,10 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         Node source = state.nodes().get(sourceId);
         if (source == null || source.getStatus().getState() != NodeStatus.State.READY) {
             return "its node " + VolumeRecords.ownerName(state, volumes.getFirst())
-                    + (source == null ? " was removed from the swarm;" : " is down; wait for the node, or")
-                    + " restore a backup";
+                    + (source == null
+                            ? " was removed from the swarm; join that host again"
+                            : " is down; wait for the node")
+                    + (volumes.stream().anyMatch(BackupRecords::mayHaveBackup) ? ", or restore a backup" : "");
         }
         String unsupported = unsupported(source);
         return unsupported == null ? null : "its node " + DisplayFormat.name(source) + " " + unsupported;

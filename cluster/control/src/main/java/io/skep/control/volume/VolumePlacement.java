@@ -187,17 +187,17 @@ public final class VolumePlacement {
             return new VolumeObstacle(
                     WaitingReason.VOLUME_NODE,
                     pinned(volume) + ", which was removed from the swarm",
-                    new Hint("join that host again and use its copy", "skep volume adopt " + name + " --node NODE"),
-                    restore(volume),
-                    releaseAllOn(volume.getNodeId()));
+                    choicesWithoutOwner(
+                            volume,
+                            new Hint(
+                                    "join that host again and use its copy",
+                                    "skep volume adopt " + name + " --node NODE")));
         }
         if (owner.getStatus().getState() != NodeStatus.State.READY) {
             return new VolumeObstacle(
                     WaitingReason.VOLUME_NODE,
                     pinned(volume) + ", which is down",
-                    new Hint("wait for the node", ""),
-                    restore(volume),
-                    releaseAllOn(volume.getNodeId()));
+                    choicesWithoutOwner(volume, new Hint("wait for the node", "")));
         }
         if (owner.getSpec().getAvailability() != Availability.ACTIVE && !staysOnDrainedOwner()) {
             return new VolumeObstacle(
@@ -313,8 +313,11 @@ public final class VolumePlacement {
                         "skep volume adopt " + volume.getName() + " --node NODE");
     }
 
-    private static Hint restore(VolumeRecord volume) {
-        return new Hint("restore a backup", "skep volume restore " + volume.getName() + " --to NODE");
+    private List<Hint> choicesWithoutOwner(VolumeRecord volume, Hint first) {
+        List<Hint> choices = new ArrayList<>(List.of(first));
+        choices.addAll(BackupRecords.restoreHints(volume));
+        choices.add(releaseAllOn(volume.getNodeId()));
+        return choices;
     }
 
     private static Hint release(VolumeRecord volume) {

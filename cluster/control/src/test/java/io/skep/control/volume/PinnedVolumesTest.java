@@ -29,6 +29,7 @@ import io.skep.wire.TaskState;
 import io.skep.wire.UpdateConfig.UpdateOrder;
 import io.skep.wire.UpdateStatus.UpdateState;
 import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeBackup;
 import io.skep.wire.VolumeHold;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings.Policy;
@@ -192,8 +193,12 @@ final class PinnedVolumesTest {
 
         assertThat(pending(DB))
                 .containsExactly("volume data is pinned to node host-" + owner + ", which is down; wait for the node,"
-                        + " or restore a backup (skep volume restore data --to NODE), or start empty (skep volume"
-                        + " release data)");
+                        + " or start empty (skep volume release data)");
+        cluster.change(transaction -> transaction.put(
+                Kind.VOLUME,
+                volume("data").toBuilder()
+                        .setLastBackup(VolumeBackup.getDefaultInstance())
+                        .build()));
         assertThat(why(DB).findings().getFirst().hints())
                 .extracting(Hint::command)
                 .containsExactly("", "skep volume restore data --to NODE", "skep volume release data");

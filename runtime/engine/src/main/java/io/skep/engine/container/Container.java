@@ -1262,7 +1262,7 @@ public final class Container implements CommitSource {
 
     private void save(ContainerRecord changed) {
         try {
-            context.records().save(changed);
+            context.records().saveUnlessStopped(changed, context.executor()::isShutdown);
         } catch (IOException e) {
             // The state in memory stays correct; after a crash, the next engine queries containerd.
             LOG.error("container {}: failed to save record: {}", changed.getName(), e.getMessage());

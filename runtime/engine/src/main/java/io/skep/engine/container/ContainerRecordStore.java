@@ -4,11 +4,13 @@ import io.skep.engine.record.ContainerRecord;
 import io.skep.linux.AtomicFiles;
 import io.skep.network.ContainerRecords;
 import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,6 +70,27 @@ public final class ContainerRecordStore implements ContainerRecords {
         Path container = directory(record.getId());
         Files.createDirectories(container);
         AtomicFiles.write(container.resolve(RECORD), record.toByteArray());
+    }
+
+    /**
+     * Saves a record although the thread is interrupted, unless the engine has done that to stop. The operation's other
+     * steps then fail too, and the next engine repeats them only if it finds the earlier record, as after a crash.
+     */
+    void saveUnlessStopped(ContainerRecord record, BooleanSupplier engineStopped) throws IOException {
+        try {
+            save(record);
+        } catch (ClosedByInterruptException _) {
+            if (engineStopped.getAsBoolean()) {
+                LOG.debug("container {}: state change deferred to the next engine start", record.getName());
+                return;
+            }
+            var _ = Thread.interrupted();
+            try {
+                saveUnlessStopped(record, engineStopped);
+            } finally {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     void deleteAllButRecord(String id) throws IOException {

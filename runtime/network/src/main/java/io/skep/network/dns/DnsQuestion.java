@@ -257,4 +257,9 @@ final class DnsQuestion {
         out.write(number >> 8);
         out.write(number);
     }
+
+    /** Returns whether a response has no error code. */
+    static boolean isSuccess(byte[] response) {
+        return response.length >= HEADER_BYTES && (response[3] & 0x0f) == NO_ERROR;
+    }
 }

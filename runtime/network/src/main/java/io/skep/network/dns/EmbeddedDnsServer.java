@@ -2,6 +2,7 @@ package io.skep.network.dns;
 
 import io.skep.common.Subnet;
 import io.skep.linux.LinuxSockets;
+import io.skep.network.kernel.Conntrack;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Nftables;
@@ -14,6 +15,7 @@ import java.net.StandardProtocolFamily;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -28,10 +30,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It listens on ephemeral ports in the container's network namespace, and DNAT rules redirect port 53 to them. The
  * container can therefore run its own DNS server on the wildcard address.
+ *
+ * <p>While the daemon restarts, queries are dropped instead of refused, so that resolvers retry instead of failing.
  */
 public final class EmbeddedDnsServer implements AutoCloseable {
     public static final InetAddress ADDRESS = Subnet.address("127.0.0.11");
-    private static final int RULES = 2;
+    private static final int RULES = 3;
+    private static final int PORT = 53;
+    private static final Duration CATCH_UP_POLL = Duration.ofMillis(100);
     private static final int UPSTREAMS_MAX = 3;
     private static final int TTL_SECONDS = 600;
     private static final int PROXY_TTL_SECONDS = 5;
@@ -48,6 +54,11 @@ public final class EmbeddedDnsServer implements AutoCloseable {
 
         /** Whether an address comes first in a response; the others are shuffled. */
         default boolean isPreferred(InetAddress address) {
+            return false;
+        }
+
+        /** Whether names may still be missing after a restart of the daemon. True only for a limited time. */
+        default boolean isCatchingUp() {
             return false;
         }
 
@@ -123,6 +134,10 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                   ip daddr 127.0.0.11 udp dport 53 dnat to 127.0.0.11:%d
                   ip daddr 127.0.0.11 tcp dport 53 dnat to 127.0.0.11:%d
                  }
+                 chain restart {
+                  type filter hook output priority 0; policy accept;
+                  ip saddr 127.0.0.11 icmp type destination-unreachable drop
+                 }
                 }
                 """.formatted(datagrams, connections);
     }
@@ -140,7 +155,22 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                                 NetworkDiff.RESTART_ENGINE);
                     }
                 },
-                () -> Nftables.run(container, rules));
+                () -> {
+                    Nftables.run(container, rules);
+                    redirectExistingFlows();
+                });
+    }
+
+    /**
+     * Applies the rules to the clients that sent queries before them. One that keeps its socket, as nginx does, would
+     * otherwise reach the port of the previous server for as long as it retries.
+     */
+    public void redirectExistingFlows() throws IOException {
+        Conntrack.delete(
+                container,
+                flow -> flow.protocol().equals("udp")
+                        && flow.port() == PORT
+                        && flow.destination().equals(ADDRESS));
     }
 
     private static final class ContainerHandler implements DnsListener.Handler {
@@ -180,7 +210,7 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                     if (proxy.isPresent() && question.type() != DnsQuestion.TYPE_MX) {
                         yield question.addressResponse(List.of(proxy.get()), PROXY_TTL_SECONDS, datagram);
                     }
-                    yield singleLabelsEndHere && question.name().indexOf('.') < 0
+                    yield singleLabelsEndHere && question.name().indexOf('.') < 0 && !names.isCatchingUp()
                             ? question.emptyResponse(DnsQuestion.NO_ERROR)
                             : null;
                 }
@@ -195,6 +225,28 @@ public final class EmbeddedDnsServer implements AutoCloseable {
 
         @Override
         public byte[] forward(DnsQuestion question, InetAddress client, boolean datagram) {
+            boolean ofAddress = question.type() == DnsQuestion.TYPE_A || question.type() == DnsQuestion.TYPE_AAAA;
+            if (!ofAddress || !names.isCatchingUp()) {
+                return askUpstreams(question, datagram);
+            }
+            // A single label is most likely a service, which a host on the LAN must not stand in for.
+            byte[] upstream = question.name().indexOf('.') < 0 ? null : askUpstreams(question, datagram);
+            if (upstream != null && DnsQuestion.isSuccess(upstream)) {
+                return upstream;
+            }
+            try {
+                while (names.isCatchingUp() && names.addresses(question.name()).isEmpty()) {
+                    Thread.sleep(CATCH_UP_POLL);
+                }
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+                return question.emptyResponse(DnsQuestion.SERVER_FAILURE);
+            }
+            byte[] local = resolveLocally(question, datagram);
+            return local != null ? local : upstream != null ? upstream : askUpstreams(question, datagram);
+        }
+
+        private byte[] askUpstreams(DnsQuestion question, boolean datagram) {
             List<DnsForwarder.Server> servers = upstreams.get().stream()
                     .limit(UPSTREAMS_MAX)
                     .map(each -> DnsForwarder.Server.of(each.address(), each.namespace()))

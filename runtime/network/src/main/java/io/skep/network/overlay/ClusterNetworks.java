@@ -20,6 +20,7 @@ import java.net.InetAddress;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,6 +56,7 @@ public final class ClusterNetworks implements AutoCloseable {
     private static final int MTU_MIN_IPV6 = 1280;
     private static final int TUNNEL_BYTES = 50;
     private static final int TUNNEL_BYTES_IPV6 = 70;
+    private static final Duration CATCH_UP_MAX = Duration.ofSeconds(20);
     private static final int SHORT_ID = 12;
     private static final String NETWORK = "overlay-";
     private static final String INGRESS = "ingress-";
@@ -75,6 +77,7 @@ public final class ClusterNetworks implements AutoCloseable {
     private final IngressNetwork ingress;
     private final ServiceAnnouncer announcer;
     private final RemoteEndpoints remote;
+    private final long startNanos = System.nanoTime();
     private final Map<String, JoinedNetwork> networks = new HashMap<>();
 
     /** This node's containers, by id. */
@@ -558,6 +561,15 @@ public final class ClusterNetworks implements AutoCloseable {
     public synchronized List<InetAddress> addresses(String networkId, String name) {
         JoinedNetwork joined = networks.get(networkId);
         return joined == null ? List.of() : joined.names().addresses(name);
+    }
+
+    /**
+     * Returns whether a container was adopted, and gossip has not had time to report the names on its networks. The
+     * time is limited, because gossip does not start without a manager.
+     */
+    public synchronized boolean isCatchingUp(String container) {
+        OverlayContainer tracked = containers.get(container);
+        return tracked != null && tracked.adopted && System.nanoTime() - startNanos < CATCH_UP_MAX.toNanos();
     }
 
     /** Returns all names of a network, in lower case. */

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @Tag("privileged")
 final class EmbeddedDnsServerTest {
-    private static final class OneName implements EmbeddedDnsServer.Resolver {
+    private static class OneName implements EmbeddedDnsServer.Resolver {
         @Override
         public Optional<List<InetAddress>> addresses(String name) {
             return Optional.of(List.of(Subnet.address("10.0.0.9")));
@@ -64,6 +65,57 @@ final class EmbeddedDnsServerTest {
             client.setSoTimeout(200);
             assertThatThrownBy(() -> ask(client)).isInstanceOf(SocketTimeoutException.class);
             var _ = NamespaceCommands.run(container, "", "nft", "delete", "table", "ip", "held");
+            client.setSoTimeout(10_000);
+            assertThat(ask(client)).endsWith(10, 0, 0, 9);
+        } finally {
+            NetworkNamespace.delete(directory.resolve("container"));
+        }
+    }
+
+    @Test
+    void aClientThatKeepsItsSocketIsNotRefusedAndReachesTheNextServer(@TempDir Path directory) throws IOException {
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve("container"));
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+                DatagramSocket client = container.run(() -> new DatagramSocket(0, Subnet.address("127.0.0.1")))) {
+            client.connect(new InetSocketAddress("127.0.0.11", 53));
+            client.setSoTimeout(10_000);
+            try (var _ = new EmbeddedDnsServer(container, new OneName(), List::of, false, executor)) {
+                assertThat(ask(client)).endsWith(10, 0, 0, 9);
+            }
+            client.setSoTimeout(200);
+            assertThatThrownBy(() -> ask(client)).isInstanceOf(SocketTimeoutException.class);
+            try (var next = new EmbeddedDnsServer(container, new OneName(), List::of, false, executor)) {
+                assertThatThrownBy(() -> ask(client))
+                        .as("the flow still leads to the old port")
+                        .isInstanceOf(SocketTimeoutException.class);
+                next.redirectExistingFlows();
+                client.setSoTimeout(10_000);
+                assertThat(ask(client)).endsWith(10, 0, 0, 9);
+            }
+        } finally {
+            NetworkNamespace.delete(directory.resolve("container"));
+        }
+    }
+
+    @Test
+    void aQueryWaitsForANameThatIsStillMissingAfterARestart(@TempDir Path directory) throws IOException {
+        EmbeddedDnsServer.Resolver late = new OneName() {
+            private final AtomicInteger lookups = new AtomicInteger();
+
+            @Override
+            public Optional<List<InetAddress>> addresses(String name) {
+                return lookups.incrementAndGet() < 4 ? Optional.empty() : super.addresses(name);
+            }
+
+            @Override
+            public boolean isCatchingUp() {
+                return true;
+            }
+        };
+        NetworkNamespace container = NetworkNamespace.create(directory.resolve("container"));
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+                EmbeddedDnsServer _ = new EmbeddedDnsServer(container, late, List::of, true, executor);
+                DatagramSocket client = container.run(() -> new DatagramSocket(0, Subnet.address("127.0.0.1")))) {
             client.setSoTimeout(10_000);
             assertThat(ask(client)).endsWith(10, 0, 0, 9);
         } finally {

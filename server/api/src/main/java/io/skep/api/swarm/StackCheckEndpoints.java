@@ -11,6 +11,7 @@ import io.skep.api.json.NetworkJson;
 import io.skep.api.json.SecretJson;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.DataChangeCheck;
+import io.skep.api.volume.NewVolumeCheck;
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackCheckResult;
@@ -85,12 +86,15 @@ public final class StackCheckEndpoints {
         List<Service> services = check.rejections.isEmpty() ? check.services : List.of();
         List<DataChangeCheck.Warning> warnings = dataChanges.ofStack(visible, services);
         Set<String> paths = dataChanges.pathsWithFiles(mountedPaths(services, in.paths()));
+        NewVolumeCheck.Result volumes = dataChanges.newVolumes(services);
+        check.rejections.addAll(volumes.rejections());
         return new StackCheckResult(
                 check.rejections,
                 check.results,
                 warnings.stream().map(StackCheckEndpoints::describe).toList(),
                 List.copyOf(paths),
-                FormerImages.warnings(dataChanges.state(), services));
+                FormerImages.warnings(dataChanges.state(), services),
+                volumes.missing());
     }
 
     private static Set<String> mountedPaths(List<Service> services, List<String> paths) {

@@ -57,6 +57,11 @@ public final class DataChangeCheck {
         return warnings(state, DataChanges.ofStack(state, visible, services));
     }
 
+    /** Checks the new volumes of a stack that the caller may deploy. */
+    public NewVolumeCheck.Result newVolumes(List<Service> services) throws InterruptedException {
+        return NewVolumeCheck.of(clusterProvider.cluster(), services);
+    }
+
     private List<Warning> warnings(ClusterState state, List<DataChange> all) throws InterruptedException {
         Set<PlaceOnNode> keys = new HashSet<>();
         for (DataChange change : all) {

@@ -167,6 +167,21 @@ final class HardwareMonitorTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 99000, 0, 1", "1, 90000, 10, 1", "1, 90000, 0, 0", "0, 98000, 0, 0"})
+    void anIntelEpisodeWithoutABreakShowsInTheTemperature(
+            String episodes, String millicelsius, String offset, int expected) throws IOException {
+        write("sys/devices/system/cpu/cpu0/thermal_throttle/package_throttle_count", episodes);
+        write("sys/devices/system/cpu/cpu0/thermal_throttle/package_throttle_total_time_ms", "0");
+        write("sys/class/thermal/cooling_device4/type", "TCC Offset");
+        write("sys/class/thermal/cooling_device4/cur_state", offset);
+        write("sys/class/hwmon/hwmon2/name", "coretemp");
+        write("sys/class/hwmon/hwmon2/temp1_crit", "100000");
+        write("sys/class/hwmon/hwmon2/temp1_input", millicelsius);
+        assertThat(afterMinutes(2)).isEmpty();
+        assertThat(afterMinutes(2)).hasSize(expected);
+    }
+
     private List<String> afterMinutes(int minutes) {
         for (long calls = Duration.ofMinutes(minutes).dividedBy(PERIOD); calls > 0; calls--) {
             monitor.check();

@@ -93,7 +93,13 @@ final class UsedHostsFaultsTest {
     }
 
     private static void checksWhoResponds(ProvisionedLab laptop, DebianHost host) {
-        host.shell("systemctl start " + SNAP).expect();
+        host.shell("""
+                systemctl start %1$s
+                [ "$(systemctl is-active %1$s)" = inactive ]
+                rm /etc/systemd/system/%1$s.d/zz-skep-guard.conf
+                systemctl daemon-reload
+                systemctl start %1$s
+                """.formatted(SNAP)).expect();
         assertThat(laptop.apply(1, "")).contains("responds on Skep's socket", "snap stop --disable docker");
         host.shell("systemctl stop " + SNAP).expect();
 
@@ -101,7 +107,8 @@ final class UsedHostsFaultsTest {
                 .contains("stops and starts db, sidecar")
                 .doesNotContain("Continuing in");
 
-        host.shell("systemctl stop skepd.socket; systemctl start " + SNAP).expect();
+        host.shell("systemctl disable --now skepd.socket; systemctl start " + SNAP)
+                .expect();
         assertThat(host.shell("systemctl start skepd.socket").status()).isNotZero();
     }
 

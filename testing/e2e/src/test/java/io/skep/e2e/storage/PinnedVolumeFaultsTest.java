@@ -146,7 +146,8 @@ class PinnedVolumeFaultsTest {
         workers.forEach(LabHost::disconnect);
         awaitBothPending("down");
         assertThat(manager.skep("why", "a").out())
-                .contains("volume a-data is pinned to node pin2", "wait for the node", "restore a backup")
+                .contains("volume a-data is pinned to node pin2", "wait for the node")
+                .doesNotContain("restore a backup")
                 .contains("skep volume release a-data");
         workers.forEach(LabHost::reconnect);
         assertNothingLost();

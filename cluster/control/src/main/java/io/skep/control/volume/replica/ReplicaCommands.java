@@ -5,6 +5,7 @@ import io.skep.control.activity.Activities;
 import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.volume.BackupRecords;
 import io.skep.control.volume.ReplicaObstacles;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
@@ -58,7 +59,8 @@ public final class ReplicaCommands {
         } else if (standby && !ReplicaObstacles.isStandbyUsable(volume)) {
             throw refusal("the replica of volume " + volume.getName() + " on node " + DisplayFormat.name(node)
                     + " is incomplete, because its sync has not finished; wait for node "
-                    + VolumeRecords.ownerName(state, volume) + ", or restore a backup");
+                    + VolumeRecords.ownerName(state, volume)
+                    + (BackupRecords.mayHaveBackup(volume) ? ", or restore a backup" : ""));
         }
         VolumeRecord released = VolumeRecords.released(state, volume, now);
         RetiredReplica chosen = Replicas.kept(released).stream()

@@ -252,8 +252,7 @@ final class VolumeMovesTest {
                 "a", node -> node.getDescriptionBuilder().getEngineBuilder().clearLabels());
         assertThat(cluster.rejection(move("data", "c"))).contains("its node host-a runs Docker Engine");
         cluster.setNodeState("a", NodeStatus.State.DOWN);
-        assertThat(cluster.rejection(move("data", "c")))
-                .endsWith("its node host-a is down; wait for the node, or restore a backup");
+        assertThat(cluster.rejection(move("data", "c"))).endsWith("its node host-a is down; wait for the node");
     }
 
     @Test

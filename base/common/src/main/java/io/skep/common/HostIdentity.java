@@ -22,6 +22,15 @@ public final class HostIdentity {
         }
     }
 
+    /** Identifies this boot of the kernel. Empty on other systems than Linux. */
+    public static String bootId() {
+        try {
+            return kernelValue("random/boot_id");
+        } catch (IOException _) {
+            return "";
+        }
+    }
+
     /** Returns the host name, or an empty string on other systems than Linux. */
     public static String hostname() {
         try {

@@ -42,6 +42,7 @@ class CommandTreeTest {
             "cluster init",
             "cluster apply",
             "cluster add",
+            "cluster shutdown",
             "cluster reset",
             "completion",
             "cp",

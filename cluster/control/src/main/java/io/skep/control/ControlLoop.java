@@ -1,5 +1,6 @@
 package io.skep.control;
 
+import io.skep.common.label.ShutdownRecord;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -87,7 +89,7 @@ public final class ControlLoop {
 
     /** Creates a control loop without a limit on the slots of a service. */
     public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members) {
-        this(state, now, ids, members, Long.MAX_VALUE);
+        this(state, now, ids, members, Long.MAX_VALUE, _ -> false);
     }
 
     /**
@@ -95,10 +97,17 @@ public final class ControlLoop {
      *
      * @param members the current Raft members, which are not part of the state
      * @param slotsMax a service with more slots than this, which predates the {@link TaskLimit}, gets no new ones
+     * @param bootedSince whether the leader's host has booted since a shutdown began
      */
-    public ControlLoop(ClusterState state, Instant now, IdSource ids, Supplier<List<Member>> members, long slotsMax) {
+    public ControlLoop(
+            ClusterState state,
+            Instant now,
+            IdSource ids,
+            Supplier<List<Member>> members,
+            long slotsMax,
+            Predicate<ShutdownRecord> bootedSince) {
         NodeLiveness liveness = new NodeLiveness(state, now);
-        this.loops = new LoopPhases(state, now, ids, liveness, slotsMax).allLoops();
+        this.loops = new LoopPhases(state, now, ids, liveness, slotsMax).allLoops(bootedSince);
         this.handler = withSurveys(new CommandHandler(ids, liveness, members), loops);
     }
 
@@ -203,6 +212,9 @@ public final class ControlLoop {
                 loops.get(i).act(transaction, now);
                 cut |= transaction.isFull();
                 left[i] = Math.max(0, left[i] - (transaction.events().size() - delivered));
+                if (loops.get(i).suspendsLaterLoops()) {
+                    break;
+                }
             }
             delivered = deliver(transaction, delivered);
             if (transaction.events().size() == before) {
@@ -232,6 +244,9 @@ public final class ControlLoop {
             Instant wake = loop.nextWake();
             if (wake != null && (earliest == null || wake.isBefore(earliest))) {
                 earliest = wake;
+            }
+            if (loop.suspendsLaterLoops()) {
+                break;
             }
         }
         return earliest;

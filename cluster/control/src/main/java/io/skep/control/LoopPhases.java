@@ -1,5 +1,6 @@
 package io.skep.control;
 
+import io.skep.common.label.ShutdownRecord;
 import io.skep.control.activity.ActivityLeases;
 import io.skep.control.activity.ActivitySupervisor;
 import io.skep.control.activity.LeaseQueue;
@@ -38,6 +39,7 @@ import io.skep.control.scheduler.CompanionSupervisor;
 import io.skep.control.scheduler.ConstraintEnforcer;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.shutdown.ShutdownSupervisor;
 import io.skep.control.update.StackUpdateSupervisor;
 import io.skep.control.update.UpdateDowntime;
 import io.skep.control.volume.BackupMountPinner;
@@ -56,6 +58,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -89,8 +92,8 @@ final class LoopPhases {
         this.pinner = new VolumePinner(state, ids);
     }
 
-    List<Loop> allLoops() {
-        return Stream.of(nodes(), taskLoops(), maintenance())
+    List<Loop> allLoops(Predicate<ShutdownRecord> bootedSince) {
+        return Stream.of(nodes(bootedSince), taskLoops(), maintenance())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -111,8 +114,12 @@ final class LoopPhases {
                 .toList();
     }
 
-    private List<Loop> nodes() {
-        return List.of(liveness, new DownWorkerReaper(state));
+    /** A shutdown suspends all loops but the first. */
+    private List<Loop> nodes(Predicate<ShutdownRecord> bootedSince) {
+        return List.of(
+                liveness,
+                new ShutdownSupervisor(liveness, new TaskReplacer(slots), bootedSince),
+                new DownWorkerReaper(state));
     }
 
     /** Comes first, because it changes services as a command does. */

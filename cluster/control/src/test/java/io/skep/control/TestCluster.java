@@ -2,6 +2,8 @@ package io.skep.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.ShutdownRecord;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
@@ -12,6 +14,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
@@ -26,6 +29,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -69,6 +73,12 @@ public final class TestCluster {
     /** Replaces the leader with one that is rebuilt from the state alone. */
     public void changeLeader() {
         loop = newLeader();
+        step();
+    }
+
+    /** Replaces the leader with one that runs all loops, and so needs reports of the nodes' sessions. */
+    public void changeToFullLeader(Predicate<ShutdownRecord> bootedSince) {
+        loop = new ControlLoop(world.state(), world.now(), ids, List::of, Long.MAX_VALUE, bootedSince);
         step();
     }
 
@@ -146,6 +156,12 @@ public final class TestCluster {
             }
             transaction.put(Kind.SERVICE, after.build());
         });
+    }
+
+    public void setClusterLabel(SkepLabel label, String value) {
+        Cluster.Builder cluster = Objects.requireNonNull(state().cluster()).toBuilder();
+        cluster.getSpecBuilder().getAnnotationsBuilder().putLabels(label.key(), value);
+        change(transaction -> transaction.put(Kind.CLUSTER, cluster.build()));
     }
 
     public void setImage(String serviceId, String image) {

@@ -21,6 +21,7 @@ import io.skep.control.explain.ProxyStatus;
 import io.skep.control.explain.RebootFindings;
 import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.ReplicaFindings;
+import io.skep.control.explain.ShutdownFindings;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -55,6 +56,7 @@ public final class ClusterFindings {
         findings.addAll(failingChannels(visible));
         if (administrator) {
             findings.addAll(RebootFindings.of(state));
+            findings.addAll(ShutdownFindings.of(state));
             findings.addAll(ComposeProjectFindings.of(state));
         }
         return findings;

@@ -93,6 +93,8 @@ public enum FindingCode {
     REBOOT_DUE(Category.CONDITION),
     /** A reboot of the hosts has not finished. */
     REBOOT_IN_PROGRESS(Category.CONDITION),
+    /** The cluster is shutting down, or has not fully returned from a shutdown. */
+    SHUTDOWN_IN_PROGRESS(Category.CONDITION),
 
     /** Another device uses the floating address. */
     FLOATING_ADDRESS_CONFLICT(Category.ADDRESS),

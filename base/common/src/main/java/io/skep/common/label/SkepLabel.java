@@ -703,6 +703,14 @@ public enum SkepLabel {
             ADMIN,
             "JSON",
             "the progress of `skep cluster reboot`; it outlasts an interrupted run"),
+    CLUSTER_SHUTDOWN(
+            "io.skep.cluster.shutdown",
+            List.of(SWARM),
+            SKEP,
+            0,
+            ADMIN,
+            "a phase and nodes",
+            "the progress of `skep cluster shutdown`, until the cluster is back"),
     CLUSTER_HEARTBEAT(
             "io.skep.cluster.heartbeat",
             List.of(SWARM),

@@ -30,6 +30,7 @@ public final class ClusterCommand implements Runnable {
                 .addSubcommand(new ClusterTestCommand(raw))
                 .addSubcommand(new ClusterConnectCommand(raw))
                 .addSubcommand(new ClusterRebootCommand(raw))
+                .addSubcommand(new ClusterShutdownCommand(raw))
                 .addSubcommand(new ClusterAdoptCommand(raw))
                 .addSubcommand(new ClusterResetCommand(raw));
     }

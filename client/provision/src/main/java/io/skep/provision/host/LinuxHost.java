@@ -152,6 +152,17 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
         run(LinuxScript.reboot(bootId));
     }
 
+    /** Writes cached data to the file systems. */
+    public final void sync() throws IOException {
+        run(LinuxScript.sync());
+    }
+
+    /** Starts the host's shutdown. */
+    public final void powerOff() throws IOException {
+        api.close();
+        run(LinuxScript.powerOff());
+    }
+
     /** Upgrades the distribution's packages. */
     public final void upgradeSystem() throws IOException {
         api.close();

@@ -74,6 +74,14 @@ final class LinuxScript {
         return load("reboot").set("BOOT_ID", bootId);
     }
 
+    static LinuxScript sync() throws IOException {
+        return load("sync");
+    }
+
+    static LinuxScript powerOff() throws IOException {
+        return load("power-off");
+    }
+
     static LinuxScript upgradeSystem() throws IOException {
         return load("packages", "upgrade-system");
     }

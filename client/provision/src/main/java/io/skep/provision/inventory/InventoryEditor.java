@@ -1,6 +1,7 @@
 package io.skep.provision.inventory;
 
 import io.skep.certs.TextDecoder;
+import io.skep.provision.inventory.InventoryHost.Role;
 import io.skep.yaml.YamlReader;
 import io.skep.yaml.YamlValue;
 import java.io.IOException;
@@ -12,63 +13,147 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/** Adds hosts to the text of {@code cluster.yaml}, and keeps its comments, indentation and line ends. */
+/**
+ * Changes the hosts in {@code cluster.yaml}, and keeps its comments, indentation and line ends. It writes only a valid
+ * file, atomically and in UTF-8.
+ */
 public final class InventoryEditor {
-    private InventoryEditor() {}
+    private static final Pattern ROLE =
+            Pattern.compile("(?im)^([^#\\n]*\\brole:\\s*)[\"']?(manager|worker|witness)[\"']?");
 
-    /** Replaces the file atomically. */
+    private final Path file;
+    private final List<InventoryHost> hosts;
+    private final List<String> lines;
+    private final String lineEnd;
+    private final int indent;
+
+    /** The index of each host's first line. */
+    private final List<Integer> starts;
+
+    private InventoryEditor(Path file) throws IOException {
+        this.file = file;
+        byte[] content = Files.readAllBytes(file);
+        hosts = InventoryReader.read(file.toString(), content).hosts();
+        String text = TextDecoder.decode(content);
+        lines = new ArrayList<>(text.lines().toList());
+        lineEnd = text.contains("\r\n") ? "\r\n" : "\n";
+        YamlValue.Member key = Objects.requireNonNull(YamlReader.parse(file.toString(), content)
+                .asMapping("the file")
+                .members()
+                .get("hosts"));
+        int first = key.position().line();
+        while (first < lines.size() && isFiller(lines.get(first))) {
+            first++;
+        }
+        if (first == lines.size() || !isItem(lines.get(first))) {
+            throw key.position()
+                    .error(
+                            "failed to edit hosts, because it is written in brackets; list each host after a dash, or edit the file yourself");
+        }
+        indent = indentOf(lines.get(first));
+        starts = IntStream.range(first, lines.size())
+                .filter(i -> isItem(lines.get(i)) && indentOf(lines.get(i)) == indent)
+                .limit(hosts.size())
+                .boxed()
+                .toList();
+    }
+
     public static void add(Path file, List<InventoryHost> added) throws IOException {
+        InventoryEditor editor = new InventoryEditor(file);
+        String entries = added.stream().map(InventoryWriter::entry).collect(Collectors.joining());
+        editor.entry(editor.hosts.size() - 1)
+                .addAll(entries.indent(editor.indent).lines().toList());
+        editor.save();
+    }
+
+    /** Does nothing if the host is not listed. The last manager cannot be removed. */
+    public static void remove(Path file, InventoryHost host) throws IOException {
+        InventoryEditor editor = new InventoryEditor(file);
+        int index = editor.indexOf(host);
+        if (index >= 0) {
+            editor.entry(index).clear();
+            editor.save();
+        }
+    }
+
+    public static void setRole(Path file, InventoryHost host, Role role) throws IOException {
+        InventoryEditor editor = new InventoryEditor(file);
+        int index = editor.indexOf(host);
+        if (index >= 0) {
+            List<String> entry = editor.entry(index);
+            String edited = withRole(String.join("\n", entry), role);
+            entry.clear();
+            entry.addAll(edited.lines().toList());
+        }
+        if (index < 0 || editor.parse().hosts().get(index).role() != role) {
+            throw new IOException(
+                    "failed to edit " + file + "; list " + host.name() + " there with \"role: " + role.text() + "\"");
+        }
+        editor.save();
+    }
+
+    private static String withRole(String entry, Role role) {
+        Matcher present = ROLE.matcher(entry);
+        if (present.find()) {
+            return present.replaceFirst("$1" + role.text());
+        }
+        String value = entry.replaceFirst("\\s*-\\s*(#.*\\s*)*", "");
+        String dash = entry.substring(0, entry.length() - value.length());
+        if (value.startsWith("{")) {
+            return dash + "{role: " + role.text() + ", " + value.substring(1);
+        }
+        String margin = " ".repeat(dash.length() - dash.lastIndexOf('\n') - 1);
+        return dash + (value.matches("(?s)\\S+:\\s.*") ? "" : "address: ") + value + "\n" + margin + "role: "
+                + role.text();
+    }
+
+    private int indexOf(InventoryHost host) {
+        return hosts.stream().map(InventoryHost::name).toList().indexOf(host.name());
+    }
+
+    /** Returns a modifiable view of a host's lines. */
+    private List<String> entry(int index) {
+        int end = starts.get(index) + 1;
+        for (int i = end; i < lines.size(); i++) {
+            String line = lines.get(i);
+            if (!line.isBlank() && indentOf(line) > indent) {
+                end = i + 1;
+            } else if (!isFiller(line)) {
+                break;
+            }
+        }
+        return lines.subList(starts.get(index), end);
+    }
+
+    private byte[] content() {
+        return (String.join(lineEnd, lines) + lineEnd).getBytes(StandardCharsets.UTF_8);
+    }
+
+    private Inventory parse() throws IOException {
+        return InventoryReader.read(file.toString(), content());
+    }
+
+    private void save() throws IOException {
+        var _ = parse();
         Path real = file.toRealPath();
-        byte[] edited = withHosts(file.toString(), Files.readAllBytes(real), added);
         Path next = Files.createTempFile(real.resolveSibling(""), ".cluster", ".yaml");
         try {
             // The copy carries over the file's owner and mode.
             Files.copy(real, next, StandardCopyOption.COPY_ATTRIBUTES, StandardCopyOption.REPLACE_EXISTING);
-            Files.write(next, edited, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
+            Files.write(next, content(), StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
             Files.move(next, real, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(next);
         }
     }
 
-    /** Returns the new content, which is valid and in UTF-8. Error messages call the file {@code name}. */
-    public static byte[] withHosts(String name, byte[] content, List<InventoryHost> added) throws IOException {
-        String text = TextDecoder.decode(content);
-        List<String> lines = new ArrayList<>(text.lines().toList());
-        YamlValue.Member hosts = Objects.requireNonNull(
-                YamlReader.parse(name, content).asMapping("the file").members().get("hosts"));
-        int first = hosts.position().line();
-        while (first < lines.size() && isFiller(lines.get(first))) {
-            first++;
-        }
-        String entries = added.stream().map(InventoryWriter::entry).collect(Collectors.joining());
-        if (first == lines.size() || !lines.get(first).strip().matches("-(\\s.*)?")) {
-            throw hosts.position()
-                    .error("failed to add to hosts, because it is written in brackets; list each host after a dash, or"
-                            + " add the host yourself and run skep cluster apply");
-        }
-        int indent = indentOf(lines.get(first));
-        lines.addAll(end(lines, first, indent), entries.indent(indent).lines().toList());
-        String lineEnd = text.contains("\r\n") ? "\r\n" : "\n";
-        byte[] edited = (String.join(lineEnd, lines) + lineEnd).getBytes(StandardCharsets.UTF_8);
-        var _ = InventoryReader.read(name, edited);
-        return edited;
-    }
-
-    /** Returns the index after the list's last line. */
-    private static int end(List<String> lines, int first, int indent) {
-        int end = first;
-        for (int i = first; i < lines.size(); i++) {
-            String line = lines.get(i);
-            if (!line.isBlank() && (indentOf(line) > indent || line.strip().matches("-(\\s.*)?"))) {
-                end = i + 1;
-            } else if (!isFiller(line)) {
-                break;
-            }
-        }
-        return end;
+    private static boolean isItem(String line) {
+        return line.strip().matches("-(\\s.*)?");
     }
 
     private static boolean isFiller(String line) {

@@ -4,15 +4,11 @@ import io.skep.common.HostIdentity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
 /** Recognizes the Linux host on which the command runs. */
 public final class ThisHost {
-    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-
     private ThisHost() {}
 
     /** Returns whether a name means another host on each computer. */
@@ -21,8 +17,8 @@ public final class ThisHost {
     }
 
     /** Returns whether the command would end with a reboot of the host that has this boot ID. */
-    public static boolean hasBootId(String bootId) throws IOException {
-        return Files.exists(BOOT_ID) && Files.readString(BOOT_ID).strip().equals(bootId);
+    public static boolean hasBootId(String bootId) {
+        return !bootId.isEmpty() && HostIdentity.bootId().equals(bootId);
     }
 
     /**
@@ -31,7 +27,7 @@ public final class ThisHost {
      * @param settings the lines of {@code ssh -G}
      */
     static boolean isDestination(List<String> settings) throws IOException {
-        if (!Files.exists(BOOT_ID) || !settings.contains("port 22") || SshClient.hasProxy(settings)) {
+        if (HostIdentity.bootId().isEmpty() || !settings.contains("port 22") || SshClient.hasProxy(settings)) {
             return false;
         }
         for (String line : settings) {

@@ -9,14 +9,26 @@ import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.inventory.InventoryHost.Role;
 import io.skep.provision.ssh.SshTarget;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** In the tables, a slash stands for a line end. */
 final class InventoryEditorTest {
     private static final String ENTRY = "- address: elm\n  user: pi\n  role: witness\n  engine: skep\n";
+    private static final InventoryHost ELM =
+            new InventoryHost(SshTarget.parse("pi@elm"), Role.WITNESS, EngineKind.SKEP, "", Map.of(), Map.of());
+
+    private final Path file;
+
+    InventoryEditorTest(@TempDir Path directory) {
+        file = directory.resolve("cluster.yaml");
+    }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -34,7 +46,7 @@ final class InventoryEditorTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            name: home/hosts: [{address: oak, role: manager}]                                 | cluster.yaml:2: failed to add
+            name: home/hosts: [{address: oak, role: manager}]                                 | cluster.yaml:2: failed to edit
             hosts:/  [{address: oak, role: manager}]/name: home                               | written in brackets
             name: home/hosts:/- {address: oak, role: manager}/- {address: ash, role: witness} | a second witness
             """)
@@ -42,9 +54,33 @@ final class InventoryEditorTest {
         assertThatThrownBy(() -> add(text.replace('/', '\n').getBytes(UTF_8))).hasMessageContaining(message);
     }
 
-    private static String add(byte[] content) throws IOException {
-        InventoryHost host =
-                new InventoryHost(SshTarget.parse("pi@elm"), Role.WITNESS, EngineKind.SKEP, "", Map.of(), Map.of());
-        return new String(InventoryEditor.withHosts("cluster.yaml", content, List.of(host)), UTF_8);
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "elm # role: worker",
+                "{address: elm}",
+                "address: elm/  labels:/  - a=b",
+                "/    address: elm",
+                "role: 'Worker'/  address: elm"
+            })
+    void replacesTheOnlyManager(String entry) throws IOException {
+        Files.writeString(
+                file, ("hosts:/- address: oak/  role: manager/# kept/- " + entry + "/name: home/").replace('/', '\n'));
+        InventoryHost oak = InventoryReader.read(file).hosts().getFirst();
+        assertThatThrownBy(() -> InventoryEditor.remove(file, oak)).hasMessageContaining("no host is a manager");
+
+        InventoryEditor.setRole(file, ELM, Role.MANAGER);
+        InventoryEditor.remove(file, oak);
+        InventoryEditor.remove(file, oak);
+
+        assertThat(InventoryReader.read(file).hosts())
+                .map(host -> host.name() + " " + host.role())
+                .containsExactly("elm MANAGER");
+        assertThat(file).content().startsWith("hosts:\n# kept\n-");
+    }
+
+    private String add(byte[] content) throws IOException {
+        InventoryEditor.add(Files.write(file, content), List.of(ELM));
+        return Files.readString(file);
     }
 }

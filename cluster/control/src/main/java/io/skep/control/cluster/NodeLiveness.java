@@ -5,6 +5,7 @@ import io.skep.control.model.Loop;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.Shutdowns;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -49,7 +50,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A stalled leader (a paused VM, a long GC pause) has received no reports. It restarts the grace periods when it
  * detects that it has not run for {@link #STALLED_PERIODS} periods.
  *
- * <p>After a restore from a backup, workers have until the cluster's {@code reconnect_until} to find the new manager.
+ * <p>After a restore from a backup, workers have until the cluster's {@code reconnect_until} to find the new manager. A
+ * node that is expected back from a shutdown of the cluster stays unknown.
  *
  * <p>The tasks of a node that has been down for {@link #ORPHANED_AFTER} are orphaned. That timer restarts with each new
  * leader, and does not count a stall or a jump of the leader's clock.
@@ -158,6 +160,11 @@ public final class NodeLiveness implements Loop {
                 : !now.isBefore(connected.plus(REPORTED_AFTER));
     }
 
+    /** Returns whether this leader has heard of a session of a node, and has not given it up. */
+    public boolean isConnected(String nodeId) {
+        return connectedAt.containsKey(nodeId);
+    }
+
     /** Applies a manager's session report, and updates the status of lost and recovered nodes. */
     public CommandResult report(Transaction transaction, Instant now, ReportSessions report) {
         String manager = report.getManagerId();
@@ -206,7 +213,7 @@ public final class NodeLiveness implements Loop {
                 if (grace.isPositive()) {
                     recordLease(id, RESTART, new Lease(now, now.plus(grace)));
                 } else {
-                    markDown(transaction, id);
+                    markDown(transaction, id, now);
                 }
             }
         }
@@ -305,7 +312,7 @@ public final class NodeLiveness implements Loop {
             Map<String, Lease> known = leases.getOrDefault(id, Map.of());
             known.values().removeIf(lease -> !now.isBefore(lease.expiresAt()));
             if (known.isEmpty()) {
-                markDown(transaction, id);
+                markDown(transaction, id, now);
                 continue;
             }
             Instant doubted = Instant.MIN;
@@ -332,9 +339,14 @@ public final class NodeLiveness implements Loop {
         }
     }
 
-    private void markDown(Transaction transaction, String id) {
+    private void markDown(Transaction transaction, String id, Instant now) {
         leases.remove(id);
         connectedAt.remove(id);
+        if (Shutdowns.awaits(transaction.state(), id)) {
+            recordLease(id, RESTART, newLease(now, GRACE_PERIODS));
+            markUnknown(transaction, id);
+            return;
+        }
         Node node = transaction.state().nodes().get(id);
         if (node != null && !isDown(node)) {
             setState(transaction, node, NodeStatus.State.DOWN, DOWN_MESSAGE);

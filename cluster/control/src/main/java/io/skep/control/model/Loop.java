@@ -38,6 +38,11 @@ public interface Loop {
     @Nullable
     Instant nextWake();
 
+    /** Returns whether the loops after this one get no turns for now. They still observe all changes. */
+    default boolean suspendsLaterLoops() {
+        return false;
+    }
+
     /** Receives the volume survey of a command in this step, for use in the loop's next turn. */
     default void surveyed(VolumeSurvey survey) {}
 }

@@ -32,8 +32,17 @@ public final class TaskReplacer {
         return slots.create(transaction, now, service, SlotKey.of(service, task), TaskState.RUNNING, nodeId);
     }
 
+    /** Replaces a task with one that can run only on the same node. */
+    public void replaceInPlace(Transaction transaction, Instant now, Task task) {
+        replace(transaction, now, task, true);
+    }
+
     /** Stops a task, and creates its replacement unless its slot has another task to run. */
     public void replace(Transaction transaction, Instant now, Task task) {
+        replace(transaction, now, task, false);
+    }
+
+    private void replace(Transaction transaction, Instant now, Task task, boolean inPlace) {
         TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
         Service service = transaction.state().services().get(task.getServiceId());
         if (service == null
@@ -42,7 +51,8 @@ public final class TaskReplacer {
             return;
         }
         if (desiredInSlot(transaction.state(), task).isEmpty()) {
-            slots.create(transaction, now, service, SlotKey.of(service, task), TaskState.READY);
+            SlotKey slot = SlotKey.of(service, task);
+            slots.create(transaction, now, service, slot, TaskState.READY, inPlace ? task.getNodeId() : slot.nodeId());
         }
     }
 }

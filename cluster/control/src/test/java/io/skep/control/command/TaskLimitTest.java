@@ -72,13 +72,15 @@ class TaskLimitTest {
                 Kind.SERVICE, web.toBuilder().setSpec(spec("web", 999_999)).build()));
 
         Transaction step = world.begin();
-        new ControlLoop(world.state(), world.now(), ids(2), List::of, 10).step(step, world.now(), List.of());
+        new ControlLoop(world.state(), world.now(), ids(2), List::of, 10, _ -> false)
+                .step(step, world.now(), List.of());
         assertThat(step.state().tasks().size()).isZero();
 
         leader.run(scale("web", 50));
         leader.run(scale("web", 10));
         Transaction next = world.begin();
-        new ControlLoop(world.state(), world.now(), ids(2), List::of, 10).step(next, world.now(), List.of());
+        new ControlLoop(world.state(), world.now(), ids(2), List::of, 10, _ -> false)
+                .step(next, world.now(), List.of());
         assertThat(next.state().tasks().size()).isEqualTo(10);
     }
 

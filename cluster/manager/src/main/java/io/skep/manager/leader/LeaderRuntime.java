@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
 import io.grpc.Deadline;
+import io.skep.common.HostIdentity;
 import io.skep.control.ControlLoop;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -422,7 +423,8 @@ public final class LeaderRuntime implements AutoCloseable {
                         now,
                         ids,
                         consensus::members,
-                        TaskLimit.ofHeap(Runtime.getRuntime().maxMemory())),
+                        TaskLimit.ofHeap(Runtime.getRuntime().maxMemory()),
+                        shutdown -> shutdown.predates(consensus.selfId(), HostIdentity.bootId())),
                 state,
                 now,
                 nowNanos);

@@ -2,6 +2,7 @@ package io.skep.manager.runner;
 
 import io.skep.common.LeaderRunner;
 import io.skep.common.NodeConditions;
+import io.skep.control.model.Shutdowns;
 import io.skep.manager.ClusterAccess;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the {@link LeaderRunner}s when this node becomes the leader, and stops them when it no longer leads or its
- * manager is replaced, as by {@code --force-new-cluster}. It has no thread of its own. Thread-safe.
+ * manager is replaced, as by {@code --force-new-cluster}. They also pause from a shutdown of the cluster until its
+ * return, when they would only fail or raise alarms. It has no thread of its own. Thread-safe.
  */
 public final class RunnerHost implements AutoCloseable {
     /** The time between calls of {@link #check}. */
@@ -57,7 +59,10 @@ public final class RunnerHost implements AutoCloseable {
             runners.forEach(HostedRunner::stop);
             served = current;
         }
-        boolean leads = current != null && !current.isCatchingUp() && leads(current);
+        boolean leads = current != null
+                && !current.isCatchingUp()
+                && leads(current)
+                && Shutdowns.current(current.localState()) == null;
         for (HostedRunner<?> runner : runners) {
             runner.check(current, leads);
         }

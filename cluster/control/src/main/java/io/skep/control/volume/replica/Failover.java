@@ -2,6 +2,7 @@ package io.skep.control.volume.replica;
 
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
+import io.skep.control.model.Shutdowns;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.control.volume.MoveTargetCheck;
@@ -86,7 +87,7 @@ final class Failover {
         Obstacle obstacle = obstacle(state, group, check);
         String text = obstacle == null ? "" : obstacle.text();
         String code = obstacle == null ? "" : JsonEnums.name(obstacle.code());
-        String cause = cause(state, group);
+        String cause = Shutdowns.awaits(state, group.sourceId()) ? null : cause(state, group);
         boolean promoting = obstacle == null && cause != null;
         if (promoting && group.volumes().stream().allMatch(Failover::isFenced)) {
             complete(transaction, now, group, Objects.requireNonNull(cause));

@@ -79,7 +79,11 @@ public final class ReplicaSupervisor implements Loop {
         }
         Event<Node> node = event.as(Kind.NODE);
         urgent |= node != null && Nodes.affectsPlacement(node);
-        stale |= event.kind() == Kind.SERVICE || event.kind() == Kind.DATA || Activities.mayChange(event);
+        // The end of a shutdown may allow a failover.
+        stale |= event.kind() == Kind.CLUSTER
+                || event.kind() == Kind.SERVICE
+                || event.kind() == Kind.DATA
+                || Activities.mayChange(event);
         if (event.object() instanceof Task task && (event.after() == null || TaskStates.isTerminal(task))) {
             // It frees resources.
             stale = true;

@@ -79,6 +79,19 @@ final class ReplicatedVolumesTest {
     }
 
     @Test
+    void aPrimaryThatIsExpectedBackFromAShutdownKeepsItsRole() {
+        deployInSync("data");
+        cluster().setClusterLabel(SkepLabel.CLUSTER_SHUTDOWN, "starting 0 a=");
+        nodes.report(nodes.operation("data", Role.PRIMARY), Event.UNAVAILABLE, "");
+        cluster().advanceWithoutAgents(Duration.ofMinutes(1));
+        assertThat(nodes.roles("data")).isEqualTo("a IN_SYNC b");
+
+        cluster().setClusterLabel(SkepLabel.CLUSTER_SHUTDOWN, "");
+        cluster().advanceWithoutAgents(Duration.ofSeconds(2));
+        assertThat(nodes.roles("data")).isEqualTo("a PROMOTING b");
+    }
+
+    @Test
     void aReplicaAvoidsPublishedPorts() {
         nodes.deploy("web", "pinned", "pages");
         nodes.update(

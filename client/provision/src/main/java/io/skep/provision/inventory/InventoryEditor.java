@@ -26,7 +26,7 @@ public final class InventoryEditor {
     private static final Pattern ROLE =
             Pattern.compile("(?im)^([^#\\n]*\\brole:\\s*)[\"']?(manager|worker|witness)[\"']?");
 
-    private final Path file;
+    private final String name;
     private final List<InventoryHost> hosts;
     private final List<String> lines;
     private final String lineEnd;
@@ -35,17 +35,14 @@ public final class InventoryEditor {
     /** The index of each host's first line. */
     private final List<Integer> starts;
 
-    private InventoryEditor(Path file) throws IOException {
-        this.file = file;
-        byte[] content = Files.readAllBytes(file);
-        hosts = InventoryReader.read(file.toString(), content).hosts();
+    private InventoryEditor(String name, byte[] content) throws IOException {
+        this.name = name;
+        hosts = InventoryReader.read(name, content).hosts();
         String text = TextDecoder.decode(content);
         lines = new ArrayList<>(text.lines().toList());
         lineEnd = text.contains("\r\n") ? "\r\n" : "\n";
-        YamlValue.Member key = Objects.requireNonNull(YamlReader.parse(file.toString(), content)
-                .asMapping("the file")
-                .members()
-                .get("hosts"));
+        YamlValue.Member key = Objects.requireNonNull(
+                YamlReader.parse(name, content).asMapping("the file").members().get("hosts"));
         int first = key.position().line();
         while (first < lines.size() && isFiller(lines.get(first))) {
             first++;
@@ -64,25 +61,30 @@ public final class InventoryEditor {
     }
 
     public static void add(Path file, List<InventoryHost> added) throws IOException {
-        InventoryEditor editor = new InventoryEditor(file);
+        save(file, withHosts(file.toString(), Files.readAllBytes(file), added));
+    }
+
+    /** Returns what {@link #add} would write. Error messages call the file {@code name}. */
+    public static byte[] withHosts(String name, byte[] content, List<InventoryHost> added) throws IOException {
+        InventoryEditor editor = new InventoryEditor(name, content);
         String entries = added.stream().map(InventoryWriter::entry).collect(Collectors.joining());
         editor.entry(editor.hosts.size() - 1)
                 .addAll(entries.indent(editor.indent).lines().toList());
-        editor.save();
+        return editor.validContent();
     }
 
     /** Does nothing if the host is not listed. The last manager cannot be removed. */
     public static void remove(Path file, InventoryHost host) throws IOException {
-        InventoryEditor editor = new InventoryEditor(file);
+        InventoryEditor editor = new InventoryEditor(file.toString(), Files.readAllBytes(file));
         int index = editor.indexOf(host);
         if (index >= 0) {
             editor.entry(index).clear();
-            editor.save();
+            save(file, editor.validContent());
         }
     }
 
     public static void setRole(Path file, InventoryHost host, Role role) throws IOException {
-        InventoryEditor editor = new InventoryEditor(file);
+        InventoryEditor editor = new InventoryEditor(file.toString(), Files.readAllBytes(file));
         int index = editor.indexOf(host);
         if (index >= 0) {
             List<String> entry = editor.entry(index);
@@ -94,7 +96,7 @@ public final class InventoryEditor {
             throw new IOException(
                     "failed to edit " + file + "; list " + host.name() + " there with \"role: " + role.text() + "\"");
         }
-        editor.save();
+        save(file, editor.validContent());
     }
 
     private static String withRole(String entry, Role role) {
@@ -135,17 +137,21 @@ public final class InventoryEditor {
     }
 
     private Inventory parse() throws IOException {
-        return InventoryReader.read(file.toString(), content());
+        return InventoryReader.read(name, content());
     }
 
-    private void save() throws IOException {
+    private byte[] validContent() throws IOException {
         var _ = parse();
+        return content();
+    }
+
+    private static void save(Path file, byte[] content) throws IOException {
         Path real = file.toRealPath();
         Path next = Files.createTempFile(real.resolveSibling(""), ".cluster", ".yaml");
         try {
             // The copy carries over the file's owner and mode.
             Files.copy(real, next, StandardCopyOption.COPY_ATTRIBUTES, StandardCopyOption.REPLACE_EXISTING);
-            Files.write(next, content(), StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
+            Files.write(next, content, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
             Files.move(next, real, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(next);

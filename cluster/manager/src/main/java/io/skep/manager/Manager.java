@@ -19,6 +19,7 @@ import io.skep.control.command.FeatureGate;
 import io.skep.control.command.NotificationCommands;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.Shutdowns;
 import io.skep.manager.ManagerSettings.Start;
 import io.skep.manager.ca.CertificateSigner;
 import io.skep.manager.leader.CommandRouter;
@@ -267,7 +268,7 @@ public final class Manager implements ClusterAccess, AutoCloseable {
         server.start();
         logClusterEvents();
         store.watch(signer::committed);
-        store.watch(this::snapshotChangedChannels);
+        store.watch(this::snapshotForQuorumAlarm);
         consensus.onLeadership(changed -> signer.leadershipChanged());
         signer.leadershipChanged();
         var _ = plane.ready().whenComplete((ready, failure) -> peers.disconnect(NodeIdentity.MANAGER_NAME));
@@ -277,9 +278,12 @@ public final class Manager implements ClusterAccess, AutoCloseable {
                 new WitnessRole(consensus, store::state)::yieldLeadership, period, period, TimeUnit.MILLISECONDS);
     }
 
-    /** A manager that restarts without a quorum knows only its last snapshot, and needs the channels to report that. */
-    private void snapshotChangedChannels(Commit commit) {
-        if (NotificationCommands.changesSettings(commit)) {
+    /**
+     * A manager that restarts without a quorum knows only its last snapshot, and needs the channels to report that,
+     * except after a shutdown.
+     */
+    private void snapshotForQuorumAlarm(Commit commit) {
+        if (NotificationCommands.changesSettings(commit) || Shutdowns.beginsOrEnds(commit)) {
             var _ = consensus.rewriteWithCurrentKey();
         }
     }

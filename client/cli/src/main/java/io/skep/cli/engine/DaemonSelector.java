@@ -110,7 +110,7 @@ final class DaemonSelector {
 
     /** For an owner who has run {@code skep cluster apply} on a node, and is not in the group of its socket. */
     private Optional<DaemonEndpoint> contextOfThisNode(List<DaemonEndpoint> clusters) {
-        String suffix = "-" + HostIdentity.hostname();
+        String suffix = "-" + HostIdentity.hostname().replaceAll("[^a-zA-Z0-9.-]", "-");
         return config.contexts().stream()
                 .filter(each -> clusters.stream()
                         .anyMatch(cluster -> (cluster.context() + suffix).equalsIgnoreCase(each.context())))

@@ -49,7 +49,9 @@ public final class InventoryReader {
             return parse(YamlReader.read(file));
         } catch (NoSuchFileException e) {
             throw new IOException(
-                    file + " does not exist; create it with \"skep cluster init HOST...\", or name another with -f", e);
+                    file
+                            + " does not exist; create it with \"skep cluster init HOST...\", fetch a cluster's with \"skep cluster connect HOST\", or name another with -f",
+                    e);
         }
     }
 

@@ -1,7 +1,9 @@
 package io.skep.control.model;
 
 import io.skep.common.label.ShutdownRecord;
+import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
+import io.skep.store.Commit;
 import io.skep.wire.Cluster;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,17 @@ public final class Shutdowns {
         return cluster == null
                 ? null
                 : ShutdownRecord.in(cluster.getSpec().getAnnotations().getLabelsMap());
+    }
+
+    public static boolean beginsOrEnds(Commit commit) {
+        return commit.events().stream()
+                .anyMatch(event -> event.before() instanceof Cluster before
+                        && event.after() instanceof Cluster after
+                        && hasRecord(before) != hasRecord(after));
+    }
+
+    private static boolean hasRecord(Cluster cluster) {
+        return cluster.getSpec().getAnnotations().containsLabels(SkepLabel.CLUSTER_SHUTDOWN.key());
     }
 
     /** Returns whether a node is expected back, so that its absence is no failure. */

@@ -2,9 +2,11 @@ package io.skep.manager.runner;
 
 import io.skep.common.LeaderRunner;
 import io.skep.common.NodeConditions;
+import io.skep.common.label.ShutdownRecord;
 import io.skep.control.model.Shutdowns;
 import io.skep.manager.ClusterAccess;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +33,9 @@ public final class RunnerHost implements AutoCloseable {
     private @Nullable ClusterAccess served;
     private boolean closed;
 
+    /** When a manager without a leader stops waiting for the end of a shutdown. */
+    private @Nullable Instant pausedUntil;
+
     public RunnerHost(
             Supplier<String> nodeId, NodeConditions conditions, InstantSource steadyClock, ThreadFactory threads) {
         this.nodeId = nodeId;
@@ -54,18 +59,28 @@ public final class RunnerHost implements AutoCloseable {
      * @param cluster null unless this node is a manager
      */
     public synchronized void check(@Nullable ClusterAccess cluster) {
-        ClusterAccess current = closed ? null : cluster;
+        ClusterAccess current = closed || (cluster != null && pausesForShutdown(cluster)) ? null : cluster;
         if (!Objects.equals(current, served)) {
             runners.forEach(HostedRunner::stop);
             served = current;
         }
-        boolean leads = current != null
-                && !current.isCatchingUp()
-                && leads(current)
-                && Shutdowns.current(current.localState()) == null;
+        boolean leads = current != null && !current.isCatchingUp() && leads(current);
         for (HostedRunner<?> runner : runners) {
             runner.check(current, leads);
         }
+    }
+
+    /** Only a leader ends a shutdown, but a quorum that does not return must still be reported. */
+    private boolean pausesForShutdown(ClusterAccess cluster) {
+        if (Shutdowns.current(cluster.localState()) == null) {
+            pausedUntil = null;
+            return false;
+        }
+        Instant now = steadyClock.instant();
+        if (pausedUntil == null || cluster.members().stream().anyMatch(member -> member.leader())) {
+            pausedUntil = now.plus(ShutdownRecord.Phase.STARTING.limit());
+        }
+        return now.isBefore(pausedUntil);
     }
 
     private boolean leads(ClusterAccess cluster) {

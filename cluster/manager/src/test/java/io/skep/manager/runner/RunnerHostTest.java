@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.LeaderJob;
 import io.skep.common.LeaderRunner;
 import io.skep.common.NodeCondition;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
+import io.skep.store.Kind;
+import io.skep.wire.Cluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,6 +133,22 @@ final class RunnerHostTest {
         context.host.check(null);
         manager.settle();
         assertThat(manager.threads()).isEmpty();
+    }
+
+    @Test
+    void aShutdownPausesAllRunnersUnlessTheQuorumStaysAway() throws InterruptedException {
+        runner.onFollowers = true;
+        runner.list(hanging("a"));
+        Cluster.Builder cluster = Cluster.newBuilder().setId("cluster");
+        cluster.getSpecBuilder().getAnnotationsBuilder().putLabels(SkepLabel.CLUSTER_SHUTDOWN.key(), "off 1");
+        manager.change(transaction -> transaction.put(Kind.CLUSTER, cluster.build()));
+        context.run(Duration.ofMinutes(5));
+        manager.loseQuorum();
+        context.run(Duration.ofMinutes(9));
+        assertThat(runner.listings).isZero();
+
+        context.run(Duration.ofMinutes(2));
+        assertThat(manager.threads()).containsExactly("a");
     }
 
     @Test

@@ -2,8 +2,11 @@ package io.skep.backup.state;
 
 import io.skep.backup.file.StateBackup;
 import io.skep.common.Times;
+import io.skep.common.label.ShutdownRecord;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.activity.ActivityLeases;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Shutdowns;
 import io.skep.control.update.UpdateRecords;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.store.ClusterState;
@@ -18,6 +21,7 @@ import io.skep.wire.NodeStatus;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 
 /** Turns the state in a backup into the state that a new manager starts with. */
 public final class RestoredCluster {
@@ -65,6 +69,15 @@ public final class RestoredCluster {
         UpdateRecords.abandonAll(transaction, now);
         ActivityLeases.endAll(transaction);
         Cluster.Builder cluster = backup.cluster().toBuilder().setReconnectUntil(Times.of(now.plus(workerTimeout)));
+        ShutdownRecord shutdown = Shutdowns.current(backup.state());
+        if (shutdown != null) {
+            // The leader then only frees the tasks that wait for the former nodes.
+            cluster.getSpecBuilder()
+                    .getAnnotationsBuilder()
+                    .putLabels(
+                            SkepLabel.CLUSTER_SHUTDOWN.key(),
+                            new ShutdownRecord(ShutdownRecord.Phase.STARTING, 0, Map.of()).text());
+        }
         if (cluster.hasBackups()) {
             cluster.getBackupsBuilder().setSince(Times.of(now));
         }

@@ -132,6 +132,87 @@ final class OwnHostFaultsTest {
         assertThat(type("skep status --all").out()).contains("3/3 ready").doesNotContain("reboot of the hosts");
     }
 
+    @Test
+    @Order(5)
+    void worksInAnyDirectory() throws IOException {
+        assertThat(type("""
+                cd /
+                skep cluster status
+                skep cluster plan
+                skep cluster test
+                """).expect()).contains("No changes.");
+        assertThat(own().shell("HOME=/root skep cluster connect localhost; cd /; HOME=/root skep cluster plan")
+                        .expect())
+                .contains("Connected to cluster", "No changes.");
+    }
+
+    @Test
+    @Order(6)
+    void returnsFromAShutdownInAnyOrder() throws IOException {
+        hosts.get(1).dockerAsRoot("load", "-i", lab.image().toString()).expect();
+        type("""
+                mkdir -p shop/log; cd shop
+                cat >compose.yaml <<'END'
+                x-app: &app {image: "bb:1", pull_policy: never, volumes: [./log:/log]}
+                services:
+                  db: {<<: *app, command: [sh, -c, "trap 'echo db >>/log/stops; exit' TERM; sleep 9999 & wait"]}
+                  web: {<<: *app, depends_on: [db], command: [sh, -c, "trap 'sleep 3; echo web >>/log/stops; exit' TERM; sleep 9999 & wait"]}
+                END
+                skep compose up -d
+                cd ../site; skep compose stop
+                """).expect();
+        own().dockerAsRoot(
+                        "service",
+                        "create",
+                        "--quiet",
+                        "--no-resolve-image",
+                        "--init",
+                        "--name",
+                        "spread",
+                        "--replicas",
+                        "2",
+                        "bb:1",
+                        "sleep",
+                        "9999")
+                .expect();
+        String before = tasks().expect();
+        assertThat(before).contains("own1 Running", "own2 Running");
+        hosts.forEach(host -> host.shell("touch unplugged").expect());
+
+        assertThat(type("cd /; skep cluster shutdown").out())
+                .containsSubsequence(
+                        "Stopping the apps", "Powering off " + hosts.get(1).address(), "on which this command runs")
+                .doesNotContain("warning");
+
+        switchOn(hosts.getLast());
+        switchOn(hosts.get(1));
+        Await.untilMatches(
+                "the second host runs its task",
+                BOOT_TIMEOUT,
+                () -> tasks().out(),
+                tasks -> tasks.contains("own2 Running"));
+        Await.untilPrints(this::nodes, "own1 Unknown");
+        assertThat(hosts.getLast().shell("skep status").out()).contains("waits for own1");
+        switchOn(own());
+        Await.untilMatches(
+                "all tasks are back on their nodes",
+                BOOT_TIMEOUT,
+                () -> tasks().out().strip(),
+                before::equals);
+        assertThat(type("cat shop/log/stops").expect()).isEqualTo("web\ndb");
+        Await.untilPrints(() -> own().shell("skep status"), "3/3 ready");
+    }
+
+    private static void switchOn(DebianHost host) throws IOException {
+        Files.delete(host.directory().resolve("unplugged"));
+    }
+
+    private Shell.Result tasks() {
+        return lab.shell(
+                lab.network().cli() + " -H ssh://root@" + hosts.getLast().address()
+                        + " service ps -f desired-state=running --format '{{.Name}} {{.Node}} {{.CurrentState}}' spread shop_db shop_web site_web | cut -d ' ' -f 1-3 | sort");
+    }
+
     private DebianHost own() {
         return hosts.getFirst();
     }

@@ -3,6 +3,8 @@ package io.skep.common;
 import io.skep.common.label.SkepLabel;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** The names that Docker Compose gives to containers, such as {@code shop-web-1}. */
 public final class ComposeNames {
@@ -52,7 +54,8 @@ public final class ComposeNames {
      * named {@code STACK_SERVICE}, and has the alias {@code SERVICE}.
      *
      * @param task {@code STACK_SERVICE.SLOT.ID}, or with a node's ID in place of the slot
-     * @return nothing for a service outside a stack, and several names if several aliases fit
+     * @return nothing for a service outside a stack; for each alias that fits, the name with hyphens, and with the
+     *     underscores of Compose 1
      */
     public static List<String> inDns(String task, String service, Collection<String> aliases) {
         int end = task.lastIndexOf('.');
@@ -63,7 +66,24 @@ public final class ComposeNames {
         String number = !place.equals("0") && place.chars().allMatch(Character::isDigit) ? place : "1";
         return aliases.stream()
                 .filter(alias -> service.endsWith("_" + alias))
-                .map(alias -> prefix(service.substring(0, service.length() - alias.length() - 1), service) + number)
+                .flatMap(alias -> Stream.of(
+                        prefix(service.substring(0, service.length() - alias.length() - 1), service), service + "_"))
+                .map(prefix -> prefix + number)
+                .toList();
+    }
+
+    /**
+     * Returns the names that a task's container would have under Compose.
+     *
+     * @param labels of its service or its container
+     */
+    public static List<String> ofTask(String task, Map<String, String> labels) {
+        String service = task.split("\\.", 2)[0];
+        String stack = labels.getOrDefault(STACK_LABEL, "") + "_";
+        List<String> key = service.startsWith(stack) ? List.of(service.substring(stack.length())) : List.of();
+        return Stream.concat(
+                        Stream.ofNullable(labels.get(SkepLabel.CONTAINER_NAME.key())),
+                        inDns(task, service, key).stream())
                 .toList();
     }
 }

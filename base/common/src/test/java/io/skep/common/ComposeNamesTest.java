@@ -14,7 +14,7 @@ final class ComposeNamesTest {
         assertThat(ComposeNames.container(spec, 2)).isEqualTo("my_shop-web_app-2");
         assertThat(ComposeNames.logPrefix(spec, 0)).isEqualTo("web_app-1");
         assertThat(ComposeNames.inDns("my_shop_web_app.2.x7", "my_shop_web_app", List.of("www", "web_app")))
-                .containsExactly("my_shop-web_app-2");
+                .containsExactly("my_shop-web_app-2", "my_shop_web_app_2");
     }
 
     @Test

@@ -88,6 +88,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             if (sandboxes.get(container.getId()) != null) {
                 detach(container);
             }
+            networks.provisionAddressedBridge();
             String mode = validator.mode(container);
             if (mode.startsWith(EndpointValidator.CONTAINER_MODE)) {
                 return shareNamespace(container, mode.substring(EndpointValidator.CONTAINER_MODE.length()));

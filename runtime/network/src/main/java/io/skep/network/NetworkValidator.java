@@ -132,6 +132,14 @@ final class NetworkValidator {
             throw EngineException.conflict("bridge " + link + " is already used by another network");
         }
         List<NetworkIpamConfig> configs = ipam(ipam, record.getEnableIpv4(), record.getEnableIpv6());
+        if (record.getName().equals(LocalNetwork.GATEWAY_BRIDGE)
+                && ipam.getConfigCount() == 0
+                && record.getEnableIpv4()) {
+            configs.set(
+                    0,
+                    configOf(SubnetAllocator.forGatewayBridge(
+                            Subnet.parse(configs.getFirst().getSubnet()))));
+        }
         NetworkRecord completed = record.setLink(link)
                 .setIpam(NetworkIpam.newBuilder()
                         .setDriver("default")
@@ -250,7 +258,8 @@ final class NetworkValidator {
                         + ": it should be " + subnet.network());
             }
             for (LocalNetwork other : store.all()) {
-                if (other.subnets().stream().anyMatch(subnet::overlaps)) {
+                // An overlay has no route on the host, and comes and goes with its containers.
+                if (!other.isOverlay() && other.subnets().stream().anyMatch(subnet::overlaps)) {
                     throw new EngineException(
                             EngineException.Kind.FORBIDDEN,
                             "invalid pool request: Pool overlaps with other one on this address space");

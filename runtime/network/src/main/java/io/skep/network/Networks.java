@@ -30,6 +30,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -320,6 +321,18 @@ public final class Networks implements AutoCloseable {
         }
     }
 
+    /** Creates the default bridge if its address is configured: containers of any network may reach the host there. */
+    void provisionAddressedBridge() throws IOException {
+        LocalNetwork bridge = addressedBridge().orElse(null);
+        if (bridge != null && !bridge.provisioned()) {
+            hostNetwork.provision(bridge);
+        }
+    }
+
+    private Optional<LocalNetwork> addressedBridge() {
+        return settings.bridge().ipv4().bridge().isEmpty() ? Optional.empty() : store.byName(LocalNetwork.BRIDGE);
+    }
+
     /** Returns the interface name of the gateway bridge, creating it on first use. */
     public String gatewayBridgeLink() throws IOException {
         return gatewayBridge().link();
@@ -507,7 +520,11 @@ public final class Networks implements AutoCloseable {
             throws IOException {
         lock.lock();
         try {
-            hostNetwork.recover(keptLinks, ports, networksInUse);
+            Set<String> inUse = new HashSet<>(networksInUse);
+            if (!inUse.isEmpty()) {
+                addressedBridge().ifPresent(bridge -> inUse.add(bridge.id()));
+            }
+            hostNetwork.recover(keptLinks, ports, inUse);
             if (cluster != null || Files.exists(clusterDirectory)) {
                 cluster().deleteOthers();
             }

@@ -3,6 +3,7 @@ package io.skep.network;
 import io.skep.common.EngineException;
 import io.skep.common.Subnet;
 import io.skep.engine.record.ContainerRecord;
+import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.EndpointIpamConfig;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.NetworkMember;
@@ -65,6 +66,14 @@ final class SandboxEndpoints {
         }
         SwarmNetworkAttacher.SwarmAttachment attachment =
                 networks.attacher().attach(name, container.getId(), requested);
+        CreateNetwork nodeLocal = attachment.nodeLocal();
+        if (nodeLocal != null) {
+            // The managers allocate no address in it, and its instance stays as long as a container refers to it.
+            String id = attachment.network().getId();
+            var _ = networks.attacher().detach(container.getId(), id);
+            networks.ensure(id, nodeLocal);
+            return create(live, container, store.require(id), requested, requested.getIpamConfig());
+        }
         boolean done = false;
         try {
             networks.ensure(attachment.network());

@@ -15,6 +15,9 @@ import java.util.Set;
 final class SubnetAllocator {
     private static final int ULA_LENGTH = 64;
 
+    /** Enough for the 1,023 ports that a Linux bridge can have. */
+    private static final int GATEWAY_BRIDGE_LENGTH = 21;
+
     /** Private subnets, starting with those that Docker allocates last, so that both engines can share a host. */
     private static final List<NetworkSettings.Pool> DEFAULT_POOLS = defaultPools();
 
@@ -64,6 +67,14 @@ final class SubnetAllocator {
         }
         throw new EngineException(
                 EngineException.Kind.INVALID, "all predefined address pools have been fully subnetted");
+    }
+
+    /**
+     * Returns the end of a free subnet. An overlay that was a Docker bridge on another host may have the same subnet;
+     * its addresses start at the other end, so a container can be on both.
+     */
+    static Subnet forGatewayBridge(Subnet free) {
+        return new Subnet(free.last(), Math.max(free.length(), GATEWAY_BRIDGE_LENGTH)).network();
     }
 
     /** Returns a free subnet of this engine's unique local addresses (RFC 4193). */

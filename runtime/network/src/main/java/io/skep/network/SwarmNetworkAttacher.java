@@ -1,7 +1,9 @@
 package io.skep.network;
 
+import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.NetworkRecord;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Requests swarm network attachments for standalone containers from the managers, which alone know all networks and
@@ -35,8 +37,16 @@ public interface SwarmNetworkAttacher {
      * An attachment that the managers have allocated.
      *
      * @param settings the requested settings, with the allocated addresses
+     * @param nodeLocal the request for this node's instance of the network, unless that is an overlay
      */
-    record SwarmAttachment(NetworkRecord network, EndpointSettings settings) {}
+    record SwarmAttachment(
+            NetworkRecord network,
+            EndpointSettings settings,
+            @Nullable CreateNetwork nodeLocal) {
+        public SwarmAttachment(NetworkRecord network, EndpointSettings settings) {
+            this(network, settings, null);
+        }
+    }
 
     /** Whether this node is in a swarm, so that an unknown name may be a swarm network. */
     boolean isInSwarm();

@@ -15,7 +15,6 @@ import io.skep.wire.Task;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -39,13 +38,13 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
     private static final class AttachmentState {
         final CompletableFuture<Task> assigned = new CompletableFuture<>();
         final CompletableFuture<Void> released = new CompletableFuture<>();
+
+        /** Whether this process has requested it. */
+        volatile boolean requested;
     }
 
     private final Supplier<Containers> containers;
     private final Map<String, AttachmentState> byTask = new ConcurrentHashMap<>();
-
-    /** The containers that are waiting for an attachment. */
-    private final Set<String> waiting = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable NetworkAttacher attacher;
 
@@ -105,11 +104,17 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
             }
         }
         String taskId = "";
-        waiting.add(container);
         try {
             taskId = current.attach(wanted.build(), container);
+            stateOf(taskId).requested = true;
             Task task = stateOf(taskId).assigned.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             NetworkAttachment attachment = task.getNetworks(0);
+            if (TaskNetworks.isNodeLocal(attachment.getNetwork())) {
+                return new SwarmAttachment(
+                        OverlayRecords.of(attachment.getNetwork()),
+                        requested,
+                        TaskNetworks.createRequest(attachment.getNetwork().getSpec()));
+            }
             return new SwarmAttachment(
                     OverlayRecords.of(attachment.getNetwork()),
                     requested.toBuilder()
@@ -130,19 +135,29 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
             Thread.currentThread().interrupt();
             release(taskId);
             throw new EngineException(EngineException.Kind.UNAVAILABLE, "the engine is stopping", e);
-        } finally {
-            waiting.remove(container);
         }
     }
 
-    /** Releases an attachment whose container exited while no agent was running. */
-    private void releaseIfOrphaned(String taskId, String container) {
-        if (!waiting.contains(container)
+    /**
+     * Releases an attachment whose container exited while no agent was running. It may be starting again, and waiting
+     * for the same address.
+     */
+    private void releaseIfOrphaned(Task task) {
+        String container = task.getSpec().getAttachment().getContainerId();
+        if (!stateOf(task.getId()).requested
                 && containers.get().all().stream()
                         .noneMatch(each -> each.id().equals(container)
-                                && each.record().getState().getPid() != 0)) {
-            release(taskId);
+                                && each.record().getState().getPid() != 0
+                                && each.record().getEndpointsMap().values().stream()
+                                        .anyMatch(endpoint -> isAt(task, endpoint)))) {
+            release(task.getId());
         }
+    }
+
+    private static boolean isAt(Task task, EndpointSettings endpoint) {
+        return task.getNetworksList().stream()
+                .flatMap(attachment -> attachment.getAddressesList().stream())
+                .anyMatch(address -> (address + "/").startsWith(endpoint.getIpAddress() + "/"));
     }
 
     @Override
@@ -150,6 +165,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
         for (Map.Entry<String, AttachmentState> each : byTask.entrySet()) {
             Task task = each.getValue().assigned.getNow(null);
             if (task != null
+                    && !each.getValue().released.isDone()
                     && task.getSpec().getAttachment().getContainerId().equals(container)
                     && task.getNetworks(0).getNetwork().getId().equals(networkId)) {
                 release(each.getKey());
@@ -211,10 +227,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
             AttachmentState held = stateOf(task.getId());
             held.assigned.complete(task);
             if (resumed) {
-                Thread.ofVirtual()
-                        .name("place-" + task.getId())
-                        .start(() -> releaseIfOrphaned(
-                                task.getId(), task.getSpec().getAttachment().getContainerId()));
+                Thread.ofVirtual().name("place-" + task.getId()).start(() -> releaseIfOrphaned(task));
             }
             CompletableFuture<Void> ended = held.released.copy();
             return TaskOperation.of(ended, () -> ended.completeExceptionally(TaskFailure.temporary("cancelled")));

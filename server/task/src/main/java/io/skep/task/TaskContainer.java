@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The container name and create request for a swarm task.
@@ -98,6 +99,7 @@ record TaskContainer(String name, CreateContainer create) {
                 .setOpenStdin(spec.getOpenStdin())
                 .setStdinOnce(task.hasOneOff())
                 .setStopSignal(spec.getStopSignal())
+                .putAllLabels(composeLabels(task))
                 .putAllLabels(spec.getLabelsMap())
                 .putAllLabels(labels(task));
         spec.getEnvList().forEach(each -> config.addEnv(templates.expandVariable(each)));
@@ -108,6 +110,7 @@ record TaskContainer(String name, CreateContainer create) {
         task.getOneOff()
                 .getBoundPortsList()
                 .forEach(port -> config.addExposedPorts(containerPort(BoundPorts.portConfig(port))));
+        config.addAllExposedPorts(composePorts(task));
         if (spec.hasHealthcheck()) {
             config.setHealthcheck(HealthConfig.newBuilder()
                     .addAllTest(spec.getHealthcheck().getTestList())
@@ -129,6 +132,41 @@ record TaskContainer(String name, CreateContainer create) {
         labels.put(LABEL + "service.id", task.getServiceId());
         labels.put(LABEL + "service.name", task.getServiceAnnotations().getName());
         return labels;
+    }
+
+    /**
+     * Traefik derives default rules and service names from these. Compose itself ignores a container without its other
+     * labels.
+     */
+    private static Map<String, String> composeLabels(Task task) {
+        Map<String, String> service =
+                task.hasOneOff() ? Map.of() : task.getServiceAnnotations().getLabelsMap();
+        Map<String, String> labels = new LinkedHashMap<>(service);
+        labels.keySet().retainAll(Set.of(SkepLabel.CONTAINER_NAME.key()));
+        String name = task.getServiceAnnotations().getName();
+        String stack = service.getOrDefault("com.docker.stack.namespace", "");
+        if (service.containsKey(SkepLabel.COMPOSE_EXPOSE.key()) && name.startsWith(stack + "_")) {
+            labels.put("com.docker.compose.project", stack);
+            labels.put("com.docker.compose.service", name.substring(stack.length() + 1));
+        }
+        return labels;
+    }
+
+    /** Without a label for the port, Traefik takes the lowest exposed one. */
+    private static List<String> composePorts(Task task) {
+        String exposed = task.getServiceAnnotations().getLabelsMap().get(SkepLabel.COMPOSE_EXPOSE.key());
+        if (exposed == null) {
+            return List.of();
+        }
+        return Stream.concat(
+                        Stream.of(exposed.split(",", -1))
+                                .filter(port -> port.matches("[1-9]\\d{0,4}(/(tcp|udp))?"))
+                                .map(port -> port.contains("/") ? port : port + "/tcp"),
+                        Stream.concat(
+                                        task.getEndpoint().getPortsList().stream(),
+                                        BoundPorts.of(task.getSpec()).stream().map(BoundPorts::portConfig))
+                                .map(TaskContainer::containerPort))
+                .toList();
     }
 
     private static List<String> resourceVariables(List<GenericResource> claimed) {
@@ -355,9 +393,10 @@ record TaskContainer(String name, CreateContainer create) {
                 task.getNetworksCount() > 1 && (bound || task.getSpec().getProxyPort() != 0);
         return endpointSettings(attachment).toBuilder()
                 .setUnlisted(task.getNetworksCount() > 1
-                        && !task.getServiceAnnotations()
-                                .getLabelsOrDefault(SkepLabel.NEAR.key(), "")
-                                .isBlank())
+                        && (task.getServiceAnnotations().containsLabels(SkepLabel.COMPOSE_EXPOSE.key())
+                                || !task.getServiceAnnotations()
+                                        .getLabelsOrDefault(SkepLabel.NEAR.key(), "")
+                                        .isBlank()))
                 .setInboundOnly(inboundOnly)
                 .setProxyOnly(inboundOnly && !bound && task.getEndpoint().getPortsCount() == 0)
                 .build();

@@ -1,6 +1,7 @@
 package io.skep.task;
 
 import io.skep.common.EngineException;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerRecord;
@@ -135,7 +136,7 @@ final class TaskNetworks {
         }
     }
 
-    private static CreateNetwork createRequest(NetworkSpec spec) {
+    static CreateNetwork createRequest(NetworkSpec spec) {
         CreateNetwork.Builder asked = CreateNetwork.newBuilder()
                 .setName(spec.getAnnotations().getName())
                 .setDriver(spec.getDriverConfig().getName())
@@ -146,6 +147,17 @@ final class TaskNetworks {
                 .putAllLabels(spec.getAnnotations().getLabelsMap());
         if (!spec.getNetwork().isEmpty()) {
             asked.setConfigFrom(NetworkReference.newBuilder().setNetwork(spec.getNetwork()));
+        }
+        // On several nodes, each would allocate the same addresses.
+        if (spec.getAnnotations().containsLabels(SkepLabel.NETWORK_NODE.key())) {
+            for (var pool : spec.getIpam().getConfigsList()) {
+                asked.getIpamBuilder()
+                        .addConfigBuilder()
+                        .setSubnet(pool.getSubnet())
+                        .setIpRange(pool.getRange())
+                        .setGateway(pool.getGateway())
+                        .putAllAuxiliaryAddresses(pool.getReservedMap());
+            }
         }
         return asked.build();
     }

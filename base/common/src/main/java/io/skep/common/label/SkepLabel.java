@@ -489,13 +489,21 @@ public enum SkepLabel {
             "`true`, `false`",
             "its tasks [start and exit as with Docker Compose](../guides/compose.md#how-tasks-start-and-exit); `skep"
                     + " stack deploy` sets it"),
+    COMPOSE_EXPOSE(
+            "io.skep.compose.expose",
+            List.of(SERVICE),
+            SKEP,
+            0,
+            OPERATOR,
+            "ports, separated by commas; may be empty",
+            "its containers expose these and the published ports, and have Compose's project and service labels, for a proxy that reads the socket"),
     NEAR(
             "io.skep.near",
             List.of(SERVICE),
             USER,
             0,
             OPERATOR,
-            "the name of a service",
+            "the name of a service, or `CONTAINER@NODE` for a standalone container",
             "that service and all that name it [prefer one node](../guides/compose.md#traefik-and-the-docker-socket)"),
     NEAR_CONSTRAINTS(
             "io.skep.near.constraints",
@@ -539,6 +547,23 @@ public enum SkepLabel {
             OPERATOR,
             "addresses, separated by commas",
             "only tasks that ask for them get them"),
+    ADOPTED("io.skep.adopted", List.of(NETWORK), SKEP, 0, OPERATOR, "an ID", "the Docker network that it replaces"),
+    NETWORK_NODE(
+            "io.skep.adopted.node",
+            List.of(NETWORK),
+            SKEP,
+            7,
+            OPERATOR,
+            "a host name",
+            "a bridge, macvlan or ipvlan network has its subnets on that node, and its tasks run only there"),
+    NETWORK_READER(
+            "io.skep.adopted.near",
+            List.of(NETWORK),
+            SKEP,
+            0,
+            OPERATOR,
+            "as for `io.skep.near`",
+            "the proxy that deployments keep the network's services near"),
     PROXY_HOST(
             "io.skep.proxy.host",
             List.of(SERVICE),

@@ -3,7 +3,9 @@ package io.skep.cli.net;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
+import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -75,6 +77,13 @@ final class NetworkSubcommands {
                             ? Map.of("Subnet", subnets.get(i), "Gateway", gateways.get(i))
                             : Map.of("Subnet", subnets.get(i)))
                     .toList();
+            JsonView local = api.find("/networks/" + ApiRequest.encode(name) + "?scope=local");
+            BridgeReplacement replacement = local.text("Name").equals(name) && !ingress
+                    ? new BridgeReplacement(api, local, subnets, internal)
+                    : null;
+            if (replacement != null) {
+                replacement.labels().forEach(labels::putIfAbsent);
+            }
             api.post(
                     "/networks/create",
                     Map.of(
@@ -95,6 +104,10 @@ final class NetworkSubcommands {
                             "IPAM",
                             Map.of("Driver", "default", "Config", pools)));
             print("Created network " + name + ".");
+            if (replacement != null) {
+                replacement.run();
+                print("It replaces this node's local network of that name, and has its containers.");
+            }
         }
     }
 

@@ -1,11 +1,13 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan.NetworkStep;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;
+import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +32,10 @@ final class NetworkPlanner {
             }
             steps.add(new NetworkStep(
                     network, new StackChange("network", name, exists ? Action.UNCHANGED : Action.CREATE)));
-            List<String> differences = exists ? differences(current, new JsonView(network.spec())) : List.of();
-            if (exists && !current.text("Labels", StackModel.NAMESPACE).equals(stack.name())) {
+            boolean adopted = current.at("Labels").has(SkepLabel.ADOPTED.key());
+            String owner = current.text("Labels", adopted ? DockerSnapshot.PROJECT_LABEL : StackModel.NAMESPACE);
+            List<String> differences = exists ? differences(current, new JsonView(network.spec()), adopted) : List.of();
+            if (exists && !owner.equals(stack.name())) {
                 diagnostics.note(
                         network.origin(),
                         "network " + name + " exists outside this stack, and is used as it is; set external: true");
@@ -45,9 +49,12 @@ final class NetworkPlanner {
         return steps;
     }
 
-    private static List<String> differences(JsonView current, JsonView wanted) {
+    private static List<String> differences(JsonView current, JsonView wanted, boolean adopted) {
         List<String> differences = new ArrayList<>();
-        for (String field : List.of("Driver", "Internal", "Attachable", "EnableIPv6", "Labels")) {
+        // An adoption has chosen the others.
+        List<String> fields =
+                adopted ? List.of("Internal") : List.of("Driver", "Internal", "Attachable", "EnableIPv6", "Labels");
+        for (String field : fields) {
             if (!current.at(field).equals(wanted.at(field))) {
                 differences.add(field);
             }

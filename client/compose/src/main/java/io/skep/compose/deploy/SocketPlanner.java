@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -35,7 +36,8 @@ import java.util.stream.Stream;
  * and so sees only the containers of its node. It warns where they may run apart.
  *
  * <p>The reader is the service with the socket whose name or image has the labels' prefix, in this stack or else in
- * another. Failing that, it is this stack's first service with the socket.
+ * another. Failing that, it is the one that an adopted network names, or else this stack's first service with the
+ * socket.
  */
 final class SocketPlanner {
     private static final Pattern DESCRIPTIVE =
@@ -67,7 +69,7 @@ final class SocketPlanner {
         });
         this.labelled = specs.keySet().stream()
                 .filter(name -> prefixes(spec(name)).findAny().isPresent())
-                .collect(Collectors.toSet());
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     private JsonView spec(String name) {
@@ -76,11 +78,58 @@ final class SocketPlanner {
 
     /** Returns the labels to add, by the name of the service. */
     Map<String, Map<String, String>> plan() throws IOException {
-        JsonView reader = labelled.isEmpty() ? null : reader().orElse(null);
+        Set<String> adopted = new HashSet<>();
+        String adoptedReader = "";
+        for (StackModel.Network network : stack.networks()) {
+            JsonView labels = api.find("/networks/" + ApiRequest.encode(network.name()) + "?scope=swarm")
+                    .at("Labels");
+            for (String name : labels.has(SkepLabel.ADOPTED.key()) ? attachedTo(network) : List.<String>of()) {
+                adopted.add(name);
+                if (labels.has(SkepLabel.NETWORK_READER.key()) && isProxied(name, network)) {
+                    labelled.add(name);
+                    adoptedReader = labels.text(SkepLabel.NETWORK_READER.key());
+                }
+            }
+        }
+        Map<String, Map<String, String>> labels = new HashMap<>(nearLabels(adoptedReader));
+        String expose = SkepLabel.COMPOSE_EXPOSE.key();
+        for (StackModel.Service service : stack.services()) {
+            String name = service.name();
+            DeployedService current = deployed.get(name);
+            // A deployed service keeps the names and the port by which its reader knows it.
+            boolean exposes = current == null
+                    ? adopted.contains(name) || labels.containsKey(name)
+                    : current.spec().has("Labels", expose);
+            if (exposes && !spec(name).has("Labels", expose)) {
+                labels.computeIfAbsent(name, _ -> new HashMap<>())
+                        .put(
+                                expose,
+                                String.join(",", service.origin().get("expose").texts()));
+            }
+        }
+        return labels;
+    }
+
+    private List<String> attachedTo(StackModel.Network network) {
+        return specs.keySet().stream()
+                .filter(name -> spec(name).list(TASK, "Networks").stream()
+                        .anyMatch(attachment -> attachment.text("Target").equals(network.name())))
+                .toList();
+    }
+
+    /** A default rule or a variable needs no label, but the service has joined its proxy's network. */
+    private boolean isProxied(String name, StackModel.Network network) {
+        return labelled.contains(name) || (network.external() && !spec(name).has("Labels", SkepLabel.NEAR.key()));
+    }
+
+    private Map<String, Map<String, String>> nearLabels(String adoptedReader) throws IOException {
+        JsonView reader = labelled.isEmpty() ? null : reader(adoptedReader).orElse(null);
         if (reader == null) {
             return Map.of();
         }
-        warn(reader);
+        if (reader.has(TASK)) {
+            warn(reader);
+        }
         return isGlobal(reader) ? Map.of() : labels(reader.text("Name"));
     }
 
@@ -101,7 +150,7 @@ final class SocketPlanner {
                 .map(key -> key.split("[._]", 2)[0].toLowerCase(Locale.ROOT));
     }
 
-    private Optional<JsonView> reader() throws IOException {
+    private Optional<JsonView> reader(String adoptedReader) throws IOException {
         Set<String> programs = labelled.stream()
                 .flatMap(name -> prefixes(spec(name)))
                 .filter(prefix -> prefix.length() >= PREFIX_LENGTH_MIN)
@@ -114,6 +163,10 @@ final class SocketPlanner {
                             .filter(spec -> !specs.containsKey(spec.text("Name")))
                             .sorted(Comparator.comparing(spec -> spec.text("Name"))),
                     programs);
+        }
+        if (named.isEmpty() && !adoptedReader.isEmpty()) {
+            // It may be a standalone container, or a service that the adoption has yet to create.
+            return Optional.of(specs.getOrDefault(adoptedReader, new JsonView(Map.of("Name", adoptedReader))));
         }
         return named.or(() -> specs.values().stream()
                 .filter(SocketPlanner::mountsSocket)

@@ -135,6 +135,20 @@ class ComposeLabelsTest {
         assertThat(warnings()).hasSize(count).allMatch(text -> text.endsWith("skep restart app_web"));
     }
 
+    @Test
+    void anAdoptedNetworkNamesTheReader() throws Exception {
+        daemon.respond("/networks/app_default", """
+                {Name: app_default, Attachable: true, Internal: false,
+                 Labels: {io.skep.adopted: f1, io.skep.adopted.near: "traefik@oak", com.docker.compose.project: app}}
+                """);
+
+        StackPlan plan = plan(WEB + ", db: {image: a, expose: [5432]}");
+
+        assertThat(labels(plan, "io.skep.near")).isEqualTo(Map.of("app_web", "traefik@oak"));
+        assertThat(labels(plan, "io.skep.compose.expose")).isEqualTo(Map.of("app_db", "5432"));
+        assertThat(diagnostics.all()).noneMatch(each -> each.message().contains("app_default"));
+    }
+
     private static String task(String service, String state, String node, int second) {
         return "{ID: t%s, ServiceID: %s, NodeID: %s, CreatedAt: '2026-01-01T00:00:0%sZ', Status: {State: %s}}"
                 .formatted(second, service, node, second, state);

@@ -37,6 +37,7 @@ final class StackDeclarations {
         labels.remove(StackModel.NAMESPACE);
         labels.remove(StackModel.IMAGE);
         labels.remove(SkepLabel.COMPOSE.key(), "true");
+        labels.remove(SkepLabel.COMPOSE_EXPOSE.key(), "");
         labels.remove(SkepLabel.NEAR_CONSTRAINTS.key());
         MountLabels.ALL.forEach(labels::remove);
         return labels;

@@ -24,15 +24,15 @@ final class NearFindings {
     static @Nullable Finding apart(ClusterState visible, Service service) {
         String name = NearGroups.anchorName(service);
         Service anchor = name.isEmpty() ? null : visible.services().byName(name);
-        if (anchor == null || TaskStates.isJob(service)) {
+        if (name.isEmpty() || TaskStates.isJob(service)) {
             return null;
         }
         Set<String> own = nodes(visible, service);
-        Set<String> wanted = nodes(visible, anchor);
+        Set<String> wanted = anchor == null ? NearGroups.containerNodes(visible, service) : nodes(visible, anchor);
         if (own.isEmpty() || wanted.isEmpty() || !Collections.disjoint(own, wanted)) {
             return null;
         }
-        String other = DisplayFormat.serviceName(anchor);
+        String other = anchor == null ? "container " + name : DisplayFormat.serviceName(anchor);
         return Finding.of(
                 FindingCode.SERVICE_NOT_NEAR,
                 "runs on another node than " + other + ", which cannot see it through the Docker socket",

@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +61,17 @@ public final class NearGroups {
                 .getLabelsOrDefault(SkepLabel.NEAR.key(), "")
                 .strip()
                 .toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the IDs of the nodes that a label of the form {@code CONTAINER@NODE} names. */
+    public static Set<String> containerNodes(ClusterState state, Service service) {
+        String[] parts = anchorName(service).split("@", 2);
+        return parts.length < 2
+                ? Set.of()
+                : state.nodes().values().stream()
+                        .filter(node -> node.getDescription().getHostname().equalsIgnoreCase(parts[1]))
+                        .map(node -> node.getId())
+                        .collect(Collectors.toSet());
     }
 
     /** Returns whether a service has the label, or is named by one for its Docker socket. */

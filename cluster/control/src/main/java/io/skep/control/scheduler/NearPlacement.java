@@ -55,7 +55,9 @@ final class NearPlacement {
                 .filter(member -> !member.getId().equals(own.getId()) && !TaskStates.isGlobal(member))
                 .toList();
         Set<String> withOthers = nodesOf(others.stream());
-        if (withOthers.stream().anyMatch(nodeId -> !candidateIds.contains(nodeId) && isAboutToBeFree(nodeId))) {
+        Set<String> withContainer = NearGroups.containerNodes(state, own);
+        if (Stream.concat(withContainer.stream(), withOthers.stream())
+                .anyMatch(nodeId -> !candidateIds.contains(nodeId) && isAboutToBeFree(nodeId))) {
             return NodeSelection.none(new VolumeObstacle(
                     WaitingReason.PREVIOUS_TASK,
                     "waiting for the previous task to stop, to run near the same services",
@@ -65,6 +67,7 @@ final class NearPlacement {
         String stack = StackUpdates.stackOf(own);
         List<Constraint> constraints = NearGroups.constraints(own.getSpec());
         List<Predicate<String>> rules = List.of(
+                withContainer::contains,
                 nodesOf(others.stream()
                         .filter(other -> DisplayFormat.serviceName(other).equalsIgnoreCase(anchor)))::contains,
                 owners(others.stream().flatMap(this::volumesOf))::contains,
@@ -87,6 +90,13 @@ final class NearPlacement {
      * @param moving the IDs of the services that move with it
      */
     Stream<String> separations(Set<String> moving, String nodeId) {
+        Service own = state.services().get(task.getServiceId());
+        if (own != null && !NearGroups.containerNodes(state, own).isEmpty()) {
+            return NearGroups.containerNodes(state, own).contains(nodeId)
+                    ? Stream.empty()
+                    : Stream.of("service " + DisplayFormat.serviceName(own) + " will run apart from container "
+                            + NearGroups.anchorName(own) + " (" + SkepLabel.NEAR.key() + ")");
+        }
         return members.stream()
                 .filter(member -> !moving.contains(member.getId()) && !TaskStates.isGlobal(member))
                 .filter(member -> {

@@ -1,5 +1,6 @@
 package io.skep.control.scheduler;
 
+import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.bind.BindPlacement;
 import io.skep.control.bind.BindSources;
 import io.skep.control.data.DataPlacement;
@@ -154,6 +155,30 @@ enum PlacementRule {
                             && NetworkModes.liveTaskOn(state, provider, node.getId()) == null
                     ? "service " + DisplayFormat.serviceName(provider) + " has no task there"
                     : null;
+        }
+    },
+
+    /** A network that only one node has. */
+    NETWORK_NODE {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            return TiedNetworks.rejection(state, task, null) != null;
+        }
+
+        @Override
+        @Nullable
+        VolumeObstacle exclusion(TaskPlacement placement, String nodeId) {
+            String cause = TiedNetworks.rejection(
+                    placement.state(),
+                    placement.task(),
+                    placement.state().nodes().get(nodeId));
+            return cause == null ? null : new VolumeObstacle(WaitingReason.NO_SUITABLE_NODE, cause, List.of());
+        }
+
+        @Override
+        @Nullable
+        String moveRejection(ClusterState state, Task task, Node node) {
+            return TiedNetworks.rejection(state, task, node);
         }
     },
 

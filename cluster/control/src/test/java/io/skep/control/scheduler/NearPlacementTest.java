@@ -3,6 +3,7 @@ package io.skep.control.scheduler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
@@ -10,6 +11,7 @@ import io.skep.control.explain.ClusterStatus;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
 import io.skep.wire.Mount;
+import io.skep.wire.Network;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
@@ -64,6 +66,46 @@ final class NearPlacementTest {
                         List.of(new Member("a", "a:2377", true, true, true)),
                         cluster.world.now())
                 .findings();
+    }
+
+    @Test
+    void servicesStayNearAStandaloneContainerOrAreReported() {
+        Service.Builder web = near("web", 3);
+        web.getSpecBuilder()
+                .getAnnotationsBuilder()
+                .putLabels(
+                        SkepLabel.NEAR.key(),
+                        "traefik@" + ControlFixtures.node("b").getDescription().getHostname());
+        create(web);
+        assertThat(nodes("web")).containsExactly("b");
+        assertThat(findings()).isEmpty();
+
+        cluster.setAvailability("b", Availability.DRAIN);
+        cluster.advance(Duration.ofMinutes(1));
+        assertThat(findings()).extracting(Finding::code).contains(FindingCode.SERVICE_NOT_NEAR);
+    }
+
+    @Test
+    void aNetworkOfOneNodeKeepsItsServicesThere() {
+        Network.Builder lan = Network.newBuilder().setId("lan-id");
+        lan.getSpecBuilder().getDriverConfigBuilder().setName("bridge");
+        lan.getSpecBuilder()
+                .getAnnotationsBuilder()
+                .setName("lan")
+                .putLabels(
+                        SkepLabel.NETWORK_NODE.key(),
+                        ControlFixtures.node("b").getDescription().getHostname());
+        cluster.world.change(transaction -> transaction.put(Kind.NETWORK, lan.build()));
+        cluster.changeLeader();
+        Service.Builder web = ControlFixtures.service("web", 3);
+        web.getSpecBuilder().getTaskBuilder().addNetworksBuilder().setTarget("lan-id");
+        create(web);
+        assertThat(nodes("web")).containsExactly("b");
+
+        cluster.setNodeState("b", NodeStatus.State.DOWN);
+        cluster.advance(Duration.ofMinutes(1));
+        assertThat(cluster.state().tasksOfService("web-id"))
+                .anyMatch(task -> task.getStatus().getErr().contains("network lan exists only on node"));
     }
 
     @Test

@@ -330,6 +330,7 @@ public final class Container implements CommitSource {
             long attachNanos = System.nanoTime();
             Networking.AttachResult network = context.networking().attach(record);
             context.timings().finished(Operation.NETWORK_ACTION, "allocate", attachNanos);
+            restarts.onNetworksJoined();
             record = record.toBuilder()
                     .clearEndpoints()
                     .putAllEndpoints(network.endpoints())
@@ -520,7 +521,11 @@ public final class Container implements CommitSource {
                 launch();
             } catch (EngineException e) {
                 LOG.warn("container {}: failed to restart: {}", record.getName(), e.text());
-                if (RestartManager.shouldRestart(record, record.getState().getExitCode())) {
+                if (restarts.awaitNetworks()) {
+                    updateState(
+                            state -> state.setStatus(ContainerStatus.RESTARTING).setSupposedToRun(true));
+                } else if (RestartManager.shouldRestart(
+                        record, record.getState().getExitCode())) {
                     updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
                             .setSupposedToRun(true)
                             .setRestartCount(state.getRestartCount() + 1));

@@ -19,10 +19,13 @@ final class RestartManager {
     private static final Duration DELAY_MIN = Duration.ofMillis(100);
     private static final Duration DELAY_MAX = Duration.ofMinutes(1);
     private static final Duration STEADY_RUN = Duration.ofSeconds(10);
+    private static final Duration NETWORK_DELAY = Duration.ofSeconds(2);
+    private static final int NETWORK_ATTEMPTS_MAX = 150;
 
     private final ScheduledExecutorService timer;
     private final Runnable restart;
     private Duration delay = DELAY_MIN;
+    private int networkAttemptsLeft;
     private @Nullable Future<?> scheduled;
 
     /** @param restart runs on the timer when a restart is due, so it must not block */
@@ -62,8 +65,27 @@ final class RestartManager {
         delay = doubled.compareTo(DELAY_MAX) < 0 ? doubled : DELAY_MAX;
     }
 
+    /** Schedules the restart when the engine starts. */
     void scheduleImmediately() {
+        networkAttemptsLeft = NETWORK_ATTEMPTS_MAX;
         schedule(Duration.ZERO);
+    }
+
+    /**
+     * Schedules another attempt that the policy does not count, because overlay networks need a manager, which starts
+     * after the engine. Returns false if the container has joined its networks since, or has waited long enough.
+     */
+    boolean awaitNetworks() {
+        if (networkAttemptsLeft == 0) {
+            return false;
+        }
+        networkAttemptsLeft--;
+        schedule(NETWORK_DELAY);
+        return true;
+    }
+
+    void onNetworksJoined() {
+        networkAttemptsLeft = 0;
     }
 
     private void schedule(Duration after) {

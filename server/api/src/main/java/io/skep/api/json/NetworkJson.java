@@ -5,6 +5,7 @@ import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
 import io.skep.common.ApiVersion;
+import io.skep.common.label.SkepLabel;
 import io.skep.wire.Driver;
 import io.skep.wire.IPAMConfig;
 import io.skep.wire.IPAMOptions;
@@ -46,14 +47,15 @@ public final class NetworkJson {
             out.flag("EnableIPv4", true);
         }
         out.flag("EnableIPv6", spec.getIpv6Enabled());
-        out.object("IPAM", ipam -> ipam(ipam, network.hasIpam() ? network.getIpam() : spec.getIpam()));
+        boolean ofOneNode = spec.getAnnotations().containsLabels(SkepLabel.NETWORK_NODE.key());
+        out.object("IPAM", ipam -> ipam(ipam, network.hasIpam() && !ofOneNode ? network.getIpam() : spec.getIpam()));
         out.flag("Internal", spec.getInternal());
         out.flag("Attachable", spec.getAttachable());
         out.flag("Ingress", spec.getIngress());
         out.object("ConfigFrom", from -> from.text("Network", spec.getNetwork()));
         out.flag("ConfigOnly", false);
         out.nullField("Containers");
-        out.mapOrNull("Options", network.getDriverState().getOptionsMap());
+        out.mapOrNull("Options", (ofOneNode ? spec.getDriverConfig() : network.getDriverState()).getOptionsMap());
         out.mapOrNull("Labels", spec.getAnnotations().getLabelsMap());
         if (services != null && !services.isEmpty()) {
             out.object("Services", all -> {

@@ -63,11 +63,19 @@ public final class RemoteContainers implements Router.Interceptor {
             return null;
         }
         ClusterAccess cluster = self.cluster();
-        if (cluster == null || (ofContainer && isLocal(reference))) {
+        // Before the IDs, because a name such as db may be the start of one.
+        String task = ofContainer && ComposeReferences.applyTo(request.route())
+                ? ComposeReferences.taskName(
+                        engine.engineOrNull(), cluster == null ? ClusterState.empty() : cluster.localState(), reference)
+                : null;
+        if (task != null && isLocal(task)) {
+            return request.endpoint().handle(call.withPath("id", task));
+        }
+        if (cluster == null || (task == null && ofContainer && isLocal(reference))) {
             return null;
         }
         if (ofContainer) {
-            TaskContainers.TaskContainer found = container(cluster, reference);
+            TaskContainers.TaskContainer found = container(cluster, task == null ? reference : task);
             return found == null ? null : dispatch(request, call, cluster, reference, found);
         }
         Target target = process(cluster.localState(), reference);

@@ -282,6 +282,14 @@ public final class NetworkEndpoints {
                                 + "\" requires a container engine, and this node has none; use --driver overlay for a swarm"
                                 + " network");
             }
+            ClusterAccess cluster = clusterProvider.clusterOrNull();
+            Network taken =
+                    cluster == null ? null : cluster.localState().networks().byName(in.text("Name"));
+            if (taken != null
+                    && !isPredefined(taken)
+                    && taken.getSpec().getAnnotations().getName().equals(in.text("Name"))) {
+                throw new ApiException(409, "network with name " + in.text("Name") + " already exists");
+            }
             String made = engine.networks().create(RecordJson.read(call, CreateNetwork.getDefaultInstance()));
             return created(made, List.of());
         }

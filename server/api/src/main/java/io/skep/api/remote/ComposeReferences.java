@@ -1,0 +1,70 @@
+package io.skep.api.remote;
+
+import io.skep.api.backend.ObjectLookup;
+import io.skep.api.engine.ContainerList;
+import io.skep.api.http.ApiException;
+import io.skep.common.ComposeNames;
+import io.skep.engine.Engine;
+import io.skep.store.ClusterState;
+import io.skep.wire.TaskState;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Resolves the names that Docker Compose gave to containers, so that scripts with {@code docker exec} keep working. */
+final class ComposeReferences {
+    /** No route that stops a container: its task would be replaced at once, while a script copies its data. */
+    private static final Set<String> OPERATIONS = Set.of("json", "exec", "logs", "archive", "top", "stats", "restart");
+
+    private static final Pattern ID = Pattern.compile("[0-9a-f]{12,64}");
+
+    private ComposeReferences() {}
+
+    static boolean applyTo(String route) {
+        return OPERATIONS.contains(route.substring(route.lastIndexOf('/') + 1));
+    }
+
+    /**
+     * Returns the name of the running task that a name stands for, or null. This node's tasks come first, as two hosts
+     * may have used one name.
+     */
+    static @Nullable String taskName(@Nullable Engine engine, ClusterState state, String name) {
+        if (ID.matcher(name).matches()
+                || (engine != null
+                        && engine.containers().find(record -> record.getName().equals(name)) != null)) {
+            return null;
+        }
+        Stream<Map.Entry<String, Map<String, String>>> local = Stream.ofNullable(engine)
+                .flatMap(each -> each.containers().listed().stream())
+                .map(container -> container.record())
+                .filter(record ->
+                        ContainerList.isUp(record) && record.getConfig().containsLabels("com.docker.swarm.task.id"))
+                .map(record -> Map.entry(record.getName(), record.getConfig().getLabelsMap()));
+        String found = match(local, name);
+        return found != null
+                ? found
+                : match(
+                        state.tasks().values().stream()
+                                .filter(task -> task.getStatus().getState() == TaskState.RUNNING && !task.hasOneOff())
+                                .map(task -> Map.entry(
+                                        ObjectLookup.taskName(state, task),
+                                        task.getServiceAnnotations().getLabelsMap())),
+                        name);
+    }
+
+    /** @param tasks their names and labels */
+    private static @Nullable String match(Stream<Map.Entry<String, Map<String, String>>> tasks, String name) {
+        List<String> matches = tasks.filter(task ->
+                        ComposeNames.ofTask(task.getKey(), task.getValue()).contains(name))
+                .map(Map.Entry::getKey)
+                .toList();
+        if (matches.stream().map(task -> task.split("\\.", 2)[0]).distinct().count() > 1) {
+            throw new ApiException(
+                    400, "container name " + name + " is ambiguous; use one of " + String.join(", ", matches));
+        }
+        return matches.isEmpty() ? null : matches.getFirst();
+    }
+}

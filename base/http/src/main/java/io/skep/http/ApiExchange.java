@@ -99,8 +99,13 @@ public final class ApiExchange {
     /** Sends a PUT request with a body of any size, and reads the head of the response. */
     public static ApiExchange upload(EngineConnection connection, String path, String type, BodyWriter body)
             throws IOException {
+        return upload(connection, "PUT", path, type, body);
+    }
+
+    public static ApiExchange upload(
+            EngineConnection connection, String method, String path, String type, BodyWriter body) throws IOException {
         ApiExchange exchange = new ApiExchange(connection);
-        DefaultHttpRequest request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.PUT, path);
+        DefaultHttpRequest request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.valueOf(method), path);
         request.headers().set(HttpHeaderNames.HOST, "engine").set(HttpHeaderNames.CONTENT_TYPE, type);
         HttpUtil.setTransferEncodingChunked(request, true);
         exchange.write(request);

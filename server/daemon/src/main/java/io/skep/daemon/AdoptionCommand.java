@@ -4,11 +4,13 @@ import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.certs.CredentialException;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.EngineException;
+import io.skep.common.JsonView;
 import io.skep.common.NodeConditions;
 import io.skep.config.Configuration;
 import io.skep.config.Configuration.LogFormat;
 import io.skep.config.Configuration.LogLevel;
 import io.skep.config.ConfigurationException;
+import io.skep.daemon.adopt.ComposeHostSteps;
 import io.skep.daemon.adopt.HostAdoption;
 import io.skep.daemon.adopt.OfflineEngine;
 import io.skep.engine.Engine;
@@ -20,13 +22,14 @@ import java.time.Clock;
 import java.util.List;
 
 /**
- * {@code skepd adopt STEP}, which {@code skep cluster adopt} runs on each manager host. Standard input has the unlock
- * key or nothing, and standard output gets the findings.
+ * {@code skepd adopt STEP}, which {@code skep cluster adopt} and {@code leave} run on a host. Standard input has a
+ * swarm's unlock key, a request in JSON or nothing, and standard output gets the findings.
  */
 final class AdoptionCommand {
     static final String NAME = "adopt";
 
     private static final int KEY_BYTES_MAX = 1024;
+    private static final int REQUEST_BYTES_MAX = 32 << 20;
 
     private AdoptionCommand() {}
 
@@ -39,6 +42,16 @@ final class AdoptionCommand {
         // Standard error becomes the message of a failure.
         StandardErrorLog.configure(new Configuration.Log(LogLevel.WARN, LogFormat.TEXT));
         try {
+            if (ComposeHostSteps.includes(arguments.getFirst())) {
+                byte[] request = System.in.readNBytes(REQUEST_BYTES_MAX);
+                new ComposeHostSteps(AdoptionCommand::withEngine, System.out::println)
+                        .run(
+                                arguments.getFirst(),
+                                new String(request, StandardCharsets.UTF_8).isBlank()
+                                        ? JsonView.EMPTY
+                                        : JsonView.read(request));
+                return 0;
+            }
             String key = new String(System.in.readNBytes(KEY_BYTES_MAX), StandardCharsets.UTF_8).strip();
             new HostAdoption(
                             AdoptionCommand::withEngine,

@@ -65,6 +65,9 @@ final class ApiListeners implements AutoCloseable {
                 server.listen(descriptor);
                 LOG.info("API listening on inherited descriptor {}", descriptor.fd());
             }
+            if (!descriptors.isEmpty()) {
+                DockerGroupAccess.grant();
+            }
         } catch (IOException e) {
             throw new StartException(String.valueOf(e.getMessage()), e);
         }

@@ -10,10 +10,8 @@ import java.util.Map;
  * @param volumes none may be replicated
  * @param images the tags that Docker gets, each with the image's name or ID in Skep
  * @param projects the Compose projects whose old containers Docker must not keep
- * @param keepsSkep whether Skep continues to run beside Docker
  */
-public record ReturnRequest(
-        List<VolumeHandover> volumes, Map<String, String> images, List<String> projects, boolean keepsSkep) {
+public record ReturnRequest(List<VolumeHandover> volumes, Map<String, String> images, List<String> projects) {
     public ReturnRequest {
         volumes = List.copyOf(volumes);
         images = Map.copyOf(images);
@@ -24,15 +22,13 @@ public record ReturnRequest(
         return new ReturnRequest(
                 json.list("Volumes").stream().map(VolumeHandover::read).toList(),
                 json.texts("Images"),
-                json.strings("Projects"),
-                json.flag("KeepsSkep"));
+                json.strings("Projects"));
     }
 
     public Map<String, Object> json() {
         return Map.of(
                 "Volumes", volumes.stream().map(VolumeHandover::json).toList(),
                 "Images", images,
-                "Projects", projects,
-                "KeepsSkep", keepsSkep);
+                "Projects", projects);
     }
 }

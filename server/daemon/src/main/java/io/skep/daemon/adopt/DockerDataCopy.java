@@ -11,13 +11,8 @@ import io.skep.engine.Engine;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.volume.Volumes;
-import io.skep.http.ApiClient;
-import io.skep.http.ApiRequest;
-import io.skep.http.EngineConnection;
-import io.skep.image.ImageProgress;
-import io.skep.image.Images;
+import io.skep.http.DockerSnapshot;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,7 +20,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Copies Docker's images, volumes and local networks into an engine that has run no container yet. */
@@ -38,52 +32,11 @@ final class DockerDataCopy {
 
     /** Copies the images that are missing. Docker must be running. */
     static void images(Engine engine) throws IOException, InterruptedException {
-        Images images = engine.images();
-        for (JsonView image : LocalApi.get("/images/json").list()) {
-            String id = image.text("Id");
-            List<String> names = Stream.concat(image.list("RepoTags").stream(), image.list("RepoDigests").stream())
-                    .map(JsonView::text)
-                    .filter(name -> !name.startsWith("<none>"))
-                    .toList();
-            try {
-                String loaded = has(images, id) ? id : load(images, id);
-                names.forEach(name -> images.restoreName(loaded, name));
-            } catch (EngineException | IOException e) {
-                throw new IOException(
-                        "failed to copy image " + (names.isEmpty() ? id : names.getFirst()) + ": " + e.getMessage(), e);
-            }
+        Map<String, String> failures = new DockerImageCopy(engine.images(), Map.of())
+                .copy(DockerSnapshot.query(LocalApi.client()).images());
+        if (!failures.isEmpty()) {
+            throw new IOException(String.join("; ", failures.values()));
         }
-    }
-
-    private static boolean has(Images images, String id) {
-        try {
-            var _ = images.queries().inspect(id, "", false);
-            return true;
-        } catch (EngineException e) {
-            if (e.kind() != EngineException.Kind.NOT_FOUND) {
-                throw e;
-            }
-            return false;
-        }
-    }
-
-    /** Returns the image's ID or name here; with Docker's containerd image store the ID is another one. */
-    private static String load(Images images, String id) throws IOException, InterruptedException {
-        List<String> loaded = new ArrayList<>();
-        ApiClient api = LocalApi.client();
-        try (EngineConnection connection = api.connect()) {
-            InputStream archive = api.stream(connection, ApiRequest.get(LocalApi.versioned("/images/" + id + "/get")))
-                    .bodyStream();
-            images.load(archive, List.of(), progress -> {
-                if (progress instanceof ImageProgress.Output(String line) && line.startsWith("Loaded image")) {
-                    loaded.add(line.substring(line.indexOf(": ") + 2).strip());
-                }
-            });
-        }
-        if (loaded.isEmpty()) {
-            throw new IOException("Docker's archive contains no image");
-        }
-        return loaded.getFirst();
     }
 
     /** Copies the volumes, replacing what an interrupted run has copied. Docker must be stopped. */

@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Lists what Skep cannot take over from a running Docker Engine, apart from the swarm's state. */
 final class DockerHostCheck {
@@ -30,10 +29,18 @@ final class DockerHostCheck {
     static List<Finding> run(DockerHostRecord docker, List<String> managedPlugins, Path dataRoot)
             throws IOException, InterruptedException {
         DockerHostCheck check = new DockerHostCheck(docker);
+        check.findings.addAll(checkHost(docker, managedPlugins, dataRoot));
+        check.checkData(dataRoot);
+        return check.findings;
+    }
+
+    /** Checks what is the same for a swarm's manager and a Compose host. */
+    static List<Finding> checkHost(DockerHostRecord docker, List<String> managedPlugins, Path dataRoot)
+            throws IOException, InterruptedException {
+        DockerHostCheck check = new DockerHostCheck(docker);
         check.findings.addAll(checkEngine(docker.info()));
         check.checkFlags();
         check.checkSkep(dataRoot);
-        check.checkData(dataRoot);
         managedPlugins.forEach(plugin -> check.findings.add(
                 warning(FindingCode.ADOPTION_PLUGIN_STOPS, "plugin " + plugin + " stops with Docker")));
         return check.findings;
@@ -49,11 +56,17 @@ final class DockerHostCheck {
                     "Docker " + version + " is not supported: expected 20.10 to " + DOCKER_MAJOR_MAX));
         }
         if (info.list("SecurityOptions").stream()
-                .anyMatch(option -> option.text().equals("name=userns"))) {
+                .anyMatch(option -> List.of("name=userns", "name=rootless").contains(option.text()))) {
             findings.add(blocker(
                     FindingCode.ADOPTION_USER_NAMESPACES,
                     "Docker remaps user namespaces, so the files in its volumes have other owners than"
                             + " they need under Skep"));
+        }
+        if (info.text("DockerRootDir").startsWith("/var/snap/")) {
+            findings.add(
+                    blocker(
+                            FindingCode.ADOPTION_HOST_UNSUPPORTED,
+                            "Docker is installed as a snap, which snapd restarts and whose removal deletes its data; migrate by hand"));
         }
         if (!info.list("Plugins", "Authorization").isEmpty()) {
             findings.add(blocker(
@@ -94,27 +107,18 @@ final class DockerHostCheck {
 
     private void checkSkep(Path dataRoot) throws IOException, InterruptedException {
         if (EngineUnits.property("skepd.service", "ActiveState").equals("active")
-                || Files.exists(Path.of("/etc/systemd/system/skepd.socket.d/beside-docker.conf"))) {
+                || Files.exists(LocalApi.BESIDE_DOCKER)) {
             findings.add(blocker(
                     FindingCode.ADOPTION_BESIDE_DOCKER,
                     "Skep is set up to run beside Docker; stop skepd and remove beside-docker.conf"));
         }
         for (String used : List.of("swarm/certificates", "engine/volumes", "engine/containers")) {
-            if (hasEntries(dataRoot.resolve(used))) {
+            if (DataMove.hasEntries(dataRoot.resolve(used))) {
                 findings.add(blocker(
                         FindingCode.ADOPTION_DATA_ROOT_IN_USE,
                         dataRoot.resolve(used) + " has data of an earlier Skep; move the contents of " + dataRoot
                                 + " away"));
             }
-        }
-    }
-
-    private static boolean hasEntries(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return false;
-        }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.findAny().isPresent();
         }
     }
 
@@ -146,11 +150,7 @@ final class DockerHostCheck {
         }
         // Skep stores each layer packed and unpacked.
         long needed = volumeBytes + 2 * usage.number("LayersSize");
-        Path existing = dataRoot;
-        while (Files.notExists(existing)) {
-            existing = existing.resolve("..").normalize();
-        }
-        long free = Files.getFileStore(existing).getUsableSpace();
+        long free = Files.getFileStore(DataMove.existing(dataRoot)).getUsableSpace();
         findings.add(note(
                 FindingCode.ADOPTION_COPY_SIZE,
                 "images to copy: " + usage.list("Images").size() + " ("

@@ -6,11 +6,14 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.certs.TextDecoder;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
+import io.skep.common.Subnet;
 import io.skep.config.Configuration;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;
 import io.skep.config.HostEnvironment;
 import io.skep.config.LoadedConfiguration;
+import io.skep.http.BridgeNetworks;
+import io.skep.http.DockerSnapshot;
 import io.skep.image.oci.OciJson;
 import io.skep.linux.AtomicFiles;
 import java.io.IOException;
@@ -27,6 +30,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Skep's {@code daemon.json}, extended by those of Docker's settings that it lacks and supports. */
 final class DockerSettings {
+    static final Path DOCKER_FILE = Path.of("/etc/docker/daemon.json");
+    static final Path SKEP_FILE = Path.of("/etc/skep/daemon.json");
+    static final Path DEFAULT_DATA_ROOT = Path.of("/var/lib/skep");
+
     /** These name Docker's own files and processes. */
     private static final Set<String> NOT_COPIED =
             Set.of("data-root", "graph", "exec-root", "pidfile", "containerd", "storage-driver", "storage-opts");
@@ -60,6 +67,55 @@ final class DockerSettings {
                 .forEach((key, reason) -> findings.add(AdoptionFindings.warning(
                         FindingCode.ADOPTION_SETTING_IGNORED,
                         "Docker's setting " + key + " is not taken over: " + reason)));
+    }
+
+    /** Also chooses a data root to which volumes can be renamed, and keeps the address by which apps reach the host. */
+    static DockerSettings ofComposeHost(DockerSnapshot docker) throws IOException {
+        DockerSettings settings = new DockerSettings(DOCKER_FILE, docker.info(), SKEP_FILE);
+        Path dataRoot = dataRootFor(Path.of(docker.root()), DEFAULT_DATA_ROOT);
+        if (!dataRoot.equals(DEFAULT_DATA_ROOT) && !DataMove.hasEntries(DEFAULT_DATA_ROOT.resolve("engine/volumes"))) {
+            settings.addDefault("data-root", dataRoot.toString());
+        }
+        for (Map<String, @Nullable Object> fields : BridgeNetworks.pools(docker.network("bridge"))) {
+            JsonView pool = new JsonView(fields);
+            Subnet subnet = Subnet.parse(pool.text("Subnet"));
+            if (subnet.isIpv4()) {
+                if (!settings.merged.containsKey("bridge") && !settings.merged.containsKey("fixed-cidr")) {
+                    settings.addDefault("bip", pool.text("Gateway") + "/" + subnet.length());
+                }
+                if (!settings.merged.containsKey("host-gateway-ip")) {
+                    settings.addDefault("host-gateway-ips", List.of(pool.text("Gateway")));
+                }
+            }
+        }
+        return settings;
+    }
+
+    /** Prefers a directory outside Docker's, which the owner may delete one day. */
+    static Path dataRootFor(Path dockerRoot, Path usual) throws IOException {
+        Path volumes = DataMove.existing(dockerRoot.resolve("volumes"));
+        for (Path candidate :
+                List.of(usual, DataMove.existing(dockerRoot).resolveSibling("skep"), volumes.resolveSibling("skep"))) {
+            boolean isFree = candidate.equals(usual)
+                    || Files.notExists(candidate)
+                    || Files.exists(candidate.resolve("skepd.lock"));
+            if (isFree && DataMove.canRename(volumes, candidate)) {
+                return candidate;
+            }
+        }
+        return usual;
+    }
+
+    private void addDefault(String key, Object value) throws IOException {
+        if (!merged.containsKey(key)) {
+            Map<String, @Nullable Object> setting = new TreeMap<>();
+            setting.put(key, value);
+            String error = tryAdd(setting);
+            if (error != null) {
+                findings.add(AdoptionFindings.warning(
+                        FindingCode.ADOPTION_SETTING_IGNORED, "failed to set " + key + ": " + error));
+            }
+        }
     }
 
     /** Reads a configuration as the systemd unit's daemon does. */
@@ -145,7 +201,7 @@ final class DockerSettings {
         }
     }
 
-    private static Map<String, @Nullable Object> read(Path file) throws IOException {
+    static Map<String, @Nullable Object> read(Path file) throws IOException {
         String text = Files.exists(file) ? TextDecoder.decode(Files.readAllBytes(file)) : "";
         try {
             return new JsonView(text.isBlank() ? null : JsonTree.read(text.getBytes(StandardCharsets.UTF_8))).fields();

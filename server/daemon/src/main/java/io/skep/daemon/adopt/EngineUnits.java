@@ -1,6 +1,7 @@
 package io.skep.daemon.adopt;
 
 import io.skep.linux.AtomicFiles;
+import io.skep.linux.DiskSync;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.regex.Pattern;
 /** Switches between the systemd units of Docker and Skep, so that also after a reboot only one of the two runs. */
 final class EngineUnits {
     private static final List<String> DOCKER = List.of("docker.socket", "docker.service");
+    private static final DockerGuard GUARD = new DockerGuard(Path.of("/"));
     private static final Path SHUTDOWN_DROP_IN = Path.of("/run/systemd/system/skepd.service.d/zz-adoption.conf");
     private static final Duration SHIM_EXIT_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL_PERIOD = Duration.ofMillis(100);
@@ -23,27 +25,32 @@ final class EngineUnits {
         return HostCommand.run("systemctl", "show", "--value", "--property", name, unit);
     }
 
-    static void startDocker() throws IOException, InterruptedException {
+    static boolean isActive(String unit) throws IOException, InterruptedException {
+        return property(unit, "ActiveState").equals("active");
+    }
+
+    /** Reverses what the owner may have done to Docker's units on a host that was migrated by hand. */
+    static void enableDocker() throws IOException, InterruptedException {
         for (String unit : DOCKER) {
-            AtomicFiles.delete(hold(unit));
+            String state = property(unit, "UnitFileState");
+            if (state.equals("masked") || state.equals("disabled")) {
+                HostCommand.run("systemctl", "unmask", unit);
+                HostCommand.run("systemctl", "enable", unit);
+                syncLinks();
+            }
         }
+    }
+
+    static void startDocker() throws IOException, InterruptedException {
+        GUARD.release();
         HostCommand.run("systemctl", "daemon-reload");
         HostCommand.run("systemctl", "reset-failed", "docker.*");
         HostCommand.run("systemctl", "start", "docker.service");
     }
 
-    /**
-     * Stops Docker and its containers, and prevents it from starting. This uses a unit condition, because a disabled
-     * unit still starts at a package upgrade, and a unit in {@code /etc} cannot be masked.
-     */
+    /** Stops Docker and its containers, and prevents it from starting. */
     static void stopDocker() throws IOException, InterruptedException {
-        for (String unit : DOCKER) {
-            write(hold(unit), """
-                    # Skep has taken over this swarm node; "skep cluster adopt --undo" removes this file.
-                    [Unit]
-                    ConditionPathExists=!%s
-                    """.formatted(hold(unit)));
-        }
+        GUARD.hold();
         HostCommand.run("systemctl", "daemon-reload");
         for (String unit : DOCKER) {
             if (property(unit, "LoadState").equals("loaded")) {
@@ -56,6 +63,7 @@ final class EngineUnits {
     static void startSkep() throws IOException, InterruptedException {
         AtomicFiles.delete(SHUTDOWN_DROP_IN);
         HostCommand.run("systemctl", "enable", "skepd.socket", "skepd.service");
+        syncLinks();
         HostCommand.run("systemctl", "reset-failed", "skepd.*");
         HostCommand.run("systemctl", "start", "skepd.service");
     }
@@ -64,6 +72,7 @@ final class EngineUnits {
     static void stopSkep() throws IOException, InterruptedException {
         write(SHUTDOWN_DROP_IN, "[Service]\nKillSignal=SIGPWR\n");
         HostCommand.run("systemctl", "disable", "skepd.socket", "skepd.service");
+        syncLinks();
         if (!shims("skep").isEmpty()) {
             // Containers outlive a daemon that was stopped in another way.
             HostCommand.run("systemctl", "start", "skepd.service");
@@ -74,12 +83,16 @@ final class EngineUnits {
         awaitNoContainers("skep");
     }
 
-    private static Path hold(String unit) {
-        return Path.of("/etc/systemd/system", unit + ".d", "zz-skep-adoption.conf");
+    /** systemctl does not sync the links that decide what starts after a power cut. */
+    private static void syncLinks() throws IOException {
+        for (String target : List.of("sockets", "multi-user")) {
+            DiskSync.directory(DataMove.existing(Path.of("/etc/systemd/system", target + ".target.wants")));
+        }
     }
 
-    private static void write(Path file, String text) throws IOException {
-        Files.createDirectories(file.getParent());
+    static void write(Path file, String text) throws IOException {
+        Path directory = Files.createDirectories(DataMove.parent(file));
+        DiskSync.directory(DataMove.parent(directory));
         AtomicFiles.write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 

@@ -17,15 +17,11 @@ import io.skep.common.adopt.AdoptionStage;
 import io.skep.config.Configuration;
 import io.skep.engine.Engine;
 import io.skep.engine.log.LogDrivers;
-import io.skep.linux.AtomicFiles;
 import io.skep.node.AdoptedNode;
 import io.skep.wire.DockerRaftMember;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -41,14 +37,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HostAdoption {
     private static final Path DIRECTORY = Path.of(AdoptionStage.DIRECTORY);
-    private static final Path STAGE = DIRECTORY.resolve("stage");
     private static final Path RECORD = DIRECTORY.resolve("docker.json");
-    private static final Path DOCKER_SETTINGS = Path.of("/etc/docker/daemon.json");
-    private static final Path SKEP_SETTINGS = Path.of("/etc/skep/daemon.json");
     private static final String UNDONE = "undone-";
     private static final Duration DEMOTION_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration POLL_PERIOD = Duration.ofMillis(200);
 
+    private final AdoptionRecords records = new AdoptionRecords(DIRECTORY);
     private final OfflineEngine engine;
     private final @Nullable UnlockKey unlockKey;
     private final Consumer<Finding> report;
@@ -65,10 +59,7 @@ public final class HostAdoption {
             check();
             return;
         }
-        PrivateFiles.createDirectory(DIRECTORY);
-        try (FileChannel file = FileChannel.open(
-                        DIRECTORY.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-                var _ = file.lock()) {
+        try (var _ = records.lock()) {
             switch (step) {
                 case "prepare" -> prepare();
                 case "resume" -> resume();
@@ -85,9 +76,7 @@ public final class HostAdoption {
 
     private void check() throws IOException, InterruptedException {
         DockerHostRecord docker = DockerHostRecord.query();
-        List<String> plugins = LocalApi.get("/plugins").list().stream()
-                .map(plugin -> plugin.text("Name"))
-                .toList();
+        List<String> plugins = LocalApi.managedPlugins();
         try {
             DockerCredentials credentials = DockerCredentials.read(docker.swarmDirectory(), unlockKey);
             AdoptionCheck.run(
@@ -99,7 +88,8 @@ public final class HostAdoption {
             report.accept(
                     AdoptionFindings.blocker(FindingCode.ADOPTION_SWARM_UNREADABLE, String.valueOf(e.getMessage())));
         }
-        DockerSettings settings = new DockerSettings(DOCKER_SETTINGS, docker.info(), SKEP_SETTINGS);
+        DockerSettings settings =
+                new DockerSettings(DockerSettings.DOCKER_FILE, docker.info(), DockerSettings.SKEP_FILE);
         settings.findings().forEach(report);
         DockerHostCheck.run(docker, plugins, settings.configuration().dataRoot())
                 .forEach(report);
@@ -107,19 +97,20 @@ public final class HostAdoption {
 
     /** Does all that needs no downtime. */
     private void prepare() throws IOException, InterruptedException {
-        if (stage().compareTo(AdoptionStage.PREPARED) > 0) {
+        if (records.stage().compareTo(AdoptionStage.PREPARED) > 0) {
             return;
         }
         EngineUnits.stopSkep();
-        DockerSettings settings = new DockerSettings(DOCKER_SETTINGS, LocalApi.get("/info"), SKEP_SETTINGS);
+        DockerSettings settings =
+                new DockerSettings(DockerSettings.DOCKER_FILE, LocalApi.get("/info"), DockerSettings.SKEP_FILE);
         settings.write();
         engine.use(settings.configuration(), DockerDataCopy::images);
-        enter(AdoptionStage.PREPARED);
+        records.enter(AdoptionStage.PREPARED);
     }
 
     /** Starts and unlocks the engine that is the node, as is needed after a reboot. */
     private void resume() throws IOException, InterruptedException {
-        switch (stage()) {
+        switch (records.stage()) {
             case NONE, PREPARED -> EngineUnits.startDocker();
             case CONVERTED -> EngineUnits.startSkep();
             case CONVERTING, REVERTING -> {
@@ -130,16 +121,16 @@ public final class HostAdoption {
     }
 
     private void convert(boolean manager) throws IOException, CredentialException, InterruptedException {
-        Configuration configuration = DockerSettings.load(SKEP_SETTINGS);
-        if (stage() == AdoptionStage.PREPARED) {
+        Configuration configuration = DockerSettings.load(DockerSettings.SKEP_FILE);
+        if (records.stage() == AdoptionStage.PREPARED) {
             engine.use(configuration, DockerDataCopy::images);
             DockerHostRecord docker = DockerHostRecord.query();
             // A rehearsal, so that what can be known to fail does so while Docker still runs.
             var _ = readIdentity(docker, configuration, manager);
             docker.write(RECORD);
-            enter(AdoptionStage.CONVERTING);
+            records.enter(AdoptionStage.CONVERTING);
         }
-        if (stage() == AdoptionStage.CONVERTING) {
+        if (records.stage() == AdoptionStage.CONVERTING) {
             DockerHostRecord docker = DockerHostRecord.read(RECORD);
             EngineUnits.stopDocker();
             DockerNetworkCleanup.run(docker.bridges());
@@ -149,10 +140,11 @@ public final class HostAdoption {
             });
             readIdentity(docker, configuration, manager).write();
             HostCommand.run("sync", "--file-system", configuration.dataRoot().toString());
-            enter(AdoptionStage.CONVERTED);
+            records.enter(AdoptionStage.CONVERTED);
         }
-        if (stage() != AdoptionStage.CONVERTED) {
-            throw new IOException("failed to convert the node: its adoption stage is " + stage().text());
+        if (records.stage() != AdoptionStage.CONVERTED) {
+            throw new IOException("failed to convert the node: its adoption stage is "
+                    + records.stage().text());
         }
         resume();
     }
@@ -198,7 +190,7 @@ public final class HostAdoption {
 
     /** Checks that Docker can be the manager again, on the host that has its Raft log. */
     private void checkUndo() throws IOException, CredentialException {
-        if (stage().compareTo(AdoptionStage.CONVERTING) < 0) {
+        if (records.stage().compareTo(AdoptionStage.CONVERTING) < 0) {
             return;
         }
         Path swarm = DockerHostRecord.read(RECORD).swarmDirectory();
@@ -209,8 +201,8 @@ public final class HostAdoption {
                     FindingCode.ADOPTION_UNDO_CERTIFICATE_EXPIRED,
                     "Docker's manager certificate has expired since the adoption"));
         }
-        if (stage() == AdoptionStage.CONVERTED) {
-            Path skep = DockerSettings.load(SKEP_SETTINGS).dataRoot().resolve("swarm");
+        if (records.stage() == AdoptionStage.CONVERTED) {
+            Path skep = DockerSettings.load(DockerSettings.SKEP_FILE).dataRoot().resolve("swarm");
             if (!DockerCredentials.root(skep).equals(credentials.node().root())) {
                 report.accept(AdoptionFindings.blocker(
                         FindingCode.ADOPTION_UNDO_CA_ROTATED,
@@ -227,38 +219,42 @@ public final class HostAdoption {
     }
 
     private void stopSkep() throws IOException, InterruptedException {
-        AdoptionStage before = stage();
+        AdoptionStage before = records.stage();
         if (before.compareTo(AdoptionStage.CONVERTING) < 0) {
             return;
         }
-        enter(AdoptionStage.REVERTING);
+        records.enter(AdoptionStage.REVERTING);
         EngineUnits.stopSkep();
         if (before == AdoptionStage.CONVERTING) {
-            // A conversion that was killed has left its containerd and bridges, which an engine removes as it closes.
-            try {
-                engine.use(DockerSettings.load(SKEP_SETTINGS), Engine::networks);
-            } catch (IOException | EngineException e) {
-                report.accept(AdoptionFindings.warning(
-                        FindingCode.ADOPTION_UNDO_CLEANUP_FAILED,
-                        "failed to clean up after the conversion: " + e.getMessage()));
-            }
+            cleanUpEngine(engine, report);
+        }
+    }
+
+    /** A conversion that was killed has left its containerd and bridges, which an engine removes as it closes. */
+    static void cleanUpEngine(OfflineEngine engine, Consumer<Finding> report) throws InterruptedException {
+        try {
+            engine.use(DockerSettings.load(DockerSettings.SKEP_FILE), Engine::networks);
+        } catch (IOException | EngineException e) {
+            report.accept(AdoptionFindings.warning(
+                    FindingCode.ADOPTION_UNDO_CLEANUP_FAILED,
+                    "failed to clean up after the conversion: " + e.getMessage()));
         }
     }
 
     private void startDocker() throws IOException, InterruptedException {
-        if (stage() == AdoptionStage.REVERTING) {
+        if (records.stage() == AdoptionStage.REVERTING) {
             setSkepDataAside();
-        } else if (stage().compareTo(AdoptionStage.PREPARED) > 0) {
+        } else if (records.stage().compareTo(AdoptionStage.PREPARED) > 0) {
             throw new IOException("failed to start Docker: Skep has not been stopped");
         }
         EngineUnits.startDocker();
         unlock();
-        AtomicFiles.delete(STAGE);
+        records.enter(AdoptionStage.NONE);
     }
 
     /** Keeps all that Skep has stored, where a later adoption does not take it for its own. */
     private void setSkepDataAside() throws IOException {
-        Path dataRoot = DockerSettings.load(SKEP_SETTINGS).dataRoot();
+        Path dataRoot = DockerSettings.load(DockerSettings.SKEP_FILE).dataRoot();
         // A repeated step gets the same name.
         Instant undone = Files.getLastModifiedTime(RECORD).toInstant().truncatedTo(ChronoUnit.SECONDS);
         Path kept = dataRoot.resolve(UNDONE + undone.toString().replace(":", ""));
@@ -283,13 +279,5 @@ public final class HostAdoption {
             }
             LocalApi.client().post(LocalApi.versioned("/swarm/unlock"), Map.of("UnlockKey", unlockKey.text()));
         }
-    }
-
-    private static AdoptionStage stage() throws IOException {
-        return AdoptionStage.parse(Files.exists(STAGE) ? Files.readString(STAGE) : "");
-    }
-
-    private static void enter(AdoptionStage stage) throws IOException {
-        AtomicFiles.write(STAGE, (stage.text() + "\n").getBytes(StandardCharsets.US_ASCII));
     }
 }

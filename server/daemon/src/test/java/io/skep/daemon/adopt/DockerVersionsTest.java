@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.common.JsonView;
+import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -44,13 +45,13 @@ class DockerVersionsTest {
     @CsvSource({"1.12, 1.41, 1.41", "1.24, 1.51, 1.51", "1.44, 1.52, 1.51", "1.40, 1.55, 1.51", "1.52, 1.55, 1.52"})
     void requestsTheSupportedApiVersionNearestToThePinnedOne(String oldest, String newest, String expected)
             throws IOException {
-        assertThat(LocalApi.negotiate(new JsonView(Map.of("MinAPIVersion", oldest, "ApiVersion", newest))))
+        assertThat(DockerSnapshot.negotiate(new JsonView(Map.of("MinAPIVersion", oldest, "ApiVersion", newest))))
                 .hasToString(expected);
     }
 
     @Test
     void rejectsAMinimumWithoutTheDiskUsageFields() {
         JsonView version = new JsonView(Map.of("MinAPIVersion", "1.53", "ApiVersion", "1.55"));
-        assertThatThrownBy(() -> LocalApi.negotiate(version)).hasMessageContaining("min-api-version");
+        assertThatThrownBy(() -> DockerSnapshot.negotiate(version)).hasMessageContaining("min-api-version");
     }
 }

@@ -51,6 +51,8 @@ final class AdoptionTest {
                         .isEqualTo("172.29.5.0/24");
                 manager.shell("""
                         grep -q 'ENCRYPTED PRIVATE KEY' /var/lib/skep/swarm/certificates/swarm-node.key
+                        setpriv --reuid nobody --regid docker --clear-groups docker ps
+                        if setpriv --reuid nobody --regid nogroup --clear-groups docker ps; then exit 1; fi
                         systemctl start docker.service
                         ! systemctl is-active docker.service
                         """).expect();

@@ -1,0 +1,60 @@
+package io.skep.daemon.adopt;
+
+import io.skep.apitypes.finding.AdoptionFindings;
+import io.skep.apitypes.finding.Finding;
+import io.skep.common.JsonView;
+import io.skep.common.adopt.AdoptionRequest;
+import io.skep.common.adopt.AdoptionStage;
+import io.skep.common.adopt.ReturnRequest;
+import io.skep.http.JsonText;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/** The steps of {@code skepd adopt} that move a host between Docker Compose and Skep, by name. */
+public final class ComposeHostSteps {
+    private final AdoptionRecords records = new AdoptionRecords(Path.of(AdoptionStage.DIRECTORY));
+    private final Consumer<String> output;
+    private final Consumer<Finding> report;
+    private final ComposeHostSwitch adoption;
+    private final DockerReturn back;
+
+    /** @param output receives the lines for the client */
+    public ComposeHostSteps(OfflineEngine engine, Consumer<String> output) {
+        this.output = output;
+        this.report = finding -> output.accept(AdoptionFindings.encode(finding));
+        this.adoption = new ComposeHostSwitch(records, engine, report);
+        this.back = new DockerReturn(records, engine, report);
+    }
+
+    public static boolean includes(String step) {
+        return step.startsWith("compose-") || step.startsWith("return-") || step.equals("create-containers");
+    }
+
+    public void run(String step, JsonView request) throws IOException, InterruptedException {
+        switch (step) {
+            case "compose-check" -> adoption.check(AdoptionRequest.read(request));
+            case "compose-logins" -> output.accept(JsonText.compact(new HostLogins(_ -> {}).readAll()));
+            case "compose-check-undo" -> adoption.requireUndoable();
+            case "return-check" -> back.check(ReturnRequest.read(request));
+            default -> change(step, request);
+        }
+    }
+
+    private void change(String step, JsonView request) throws IOException, InterruptedException {
+        try (var _ = records.lock()) {
+            switch (step) {
+                case "compose-prepare" -> adoption.prepare(AdoptionRequest.read(request));
+                case "compose-switch" -> adoption.switchOver(AdoptionRequest.read(request));
+                case "create-containers" -> adoption.createContainers();
+                case "compose-finish" -> adoption.finish();
+                case "compose-undo" -> adoption.undo();
+                case "compose-recover" -> adoption.recover();
+                case "return-switch" -> back.switchOver(ReturnRequest.read(request));
+                case "return-finish" -> back.finish();
+                case "return-recover" -> back.recover();
+                default -> throw new IOException("unknown adoption step \"" + step + "\"; install a newer Skep");
+            }
+        }
+    }
+}

@@ -47,12 +47,6 @@ public final class ContainerRequests {
             // Otherwise the image's would apply.
             request.put("Entrypoint", List.of(""));
         }
-        if (DockerSnapshot.isOneOff(container)) {
-            // With this label, its project would count as still run by Compose.
-            Map<String, String> labels = container.texts("Config", "Labels");
-            labels.remove("com.docker.compose.container-number");
-            request.put("Labels", labels);
-        }
         String mode = networkMode();
         if (mode.startsWith(PlainContainers.JOINED)) {
             request.keySet().removeAll(Set.of("Hostname", "Domainname", "ExposedPorts", "MacAddress"));

@@ -20,12 +20,15 @@ public final class PlainContainers {
     private final DockerSnapshot source;
     private final List<JsonView> ordered = new ArrayList<>();
 
-    /** Selects the containers outside Compose projects, without the leftovers of {@code docker compose run}. */
+    /**
+     * Selects the containers outside Compose projects, without those of {@code docker compose run}, whose commands must
+     * not run twice.
+     */
     public PlainContainers(DockerSnapshot source) {
         this(
                 source,
                 source.plainContainers().stream()
-                        .filter(container -> !DockerSnapshot.isOneOff(container) || DockerSnapshot.isRunning(container))
+                        .filter(container -> !DockerSnapshot.isOneOff(container))
                         .toList());
     }
 
@@ -60,7 +63,7 @@ public final class PlainContainers {
     }
 
     /** Returns the containers whose namespaces a container joins, or that it links to on the default bridge. */
-    private List<String> dependencies(JsonView container) {
+    public List<String> dependencies(JsonView container) {
         Stream<String> joined = NAMESPACE_MODES.stream()
                 .map(field -> container.text("HostConfig", field))
                 .filter(mode -> mode.startsWith(JOINED))

@@ -43,6 +43,14 @@ public final class ContainerAdopter implements WorkloadAdopter {
                             + (DockerSnapshot.isRunning(container) ? "running" : "stopped")
                             + " container of this host, with a new ID and an empty log"));
         }
+        source.docker().plainContainers().stream()
+                .filter(container -> DockerSnapshot.isOneOff(container) && DockerSnapshot.isRunning(container))
+                .forEach(
+                        container -> findings.add(
+                                AdoptionFindings.blocker(
+                                        FindingCode.ADOPTION_CONTAINER_UNSUPPORTED,
+                                        "container " + DockerSnapshot.name(container)
+                                                + " runs a one-off command of Compose, which can be neither interrupted nor repeated safely; wait for it, or stop it")));
         steps.forEach(step -> findings.add(step.finding()));
         findings.addAll(
                 AddressFindings.of(source.docker(), steps, manager == null ? List.of() : manager.list("/services")));

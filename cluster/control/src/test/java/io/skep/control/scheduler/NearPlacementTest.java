@@ -88,7 +88,7 @@ final class NearPlacementTest {
     @Test
     void aNetworkOfOneNodeKeepsItsServicesThere() {
         Network.Builder lan = Network.newBuilder().setId("lan-id");
-        lan.getSpecBuilder().getDriverConfigBuilder().setName("bridge");
+        lan.getSpecBuilder().getDriverConfigBuilder().setName("overlay");
         lan.getSpecBuilder()
                 .getAnnotationsBuilder()
                 .setName("lan")

@@ -334,6 +334,11 @@ final class ComposeHostSwitch {
     private void revert() throws IOException, InterruptedException {
         Configuration configuration = configuration();
         DockerSnapshot docker = snapshot();
+        ChangedContainers changed = new ChangedContainers(
+                docker, configuration.dataRoot().resolve("container-files-" + records.timeOf(PLAN)), report);
+        if (records.has(STOPPED) && DataMove.hasEntries(configuration.dataRoot().resolve("engine/containers"))) {
+            changed.save(LocalApi.skepSocket());
+        }
         EngineUnits.stopSkep();
         if (records.has(STOPPED)) {
             for (AdoptedVolume volume : volumes()) {
@@ -348,12 +353,14 @@ final class ComposeHostSwitch {
         if (!EngineUnits.isActive("docker.service")) {
             for (JsonView container : docker.containers()) {
                 // If a power cut has stopped it, Docker would remove it with its anonymous volumes.
-                if (container.flag("HostConfig", "AutoRemove")) {
+                if (container.flag("HostConfig", "AutoRemove")
+                        || changed.originals().contains(container)) {
                     new DockerFiles(Path.of(docker.root())).disarm(container.text("Id"));
                 }
             }
         }
         EngineUnits.startDocker();
+        changed.replace(LocalApi.client());
         new HostContainers(LocalApi.SOCKET, docker).restore(report);
         OwnerUnits.release();
         AtomicFiles.deleteTree(containerFiles(configuration.dataRoot()));

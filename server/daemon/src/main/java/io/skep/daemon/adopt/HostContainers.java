@@ -8,16 +8,14 @@ import io.skep.common.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
+import io.skep.http.ContainerRequests;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Stops an engine's containers other than tasks, and restores them as they were in a snapshot. */
 final class HostContainers {
@@ -27,10 +25,12 @@ final class HostContainers {
     private static final Duration POLL_PERIOD = Duration.ofMillis(200);
 
     private final Path socket;
+    private final DockerSnapshot snapshot;
     private final List<JsonView> containers;
 
     HostContainers(Path socket, DockerSnapshot snapshot) {
         this.socket = socket;
+        this.snapshot = snapshot;
         this.containers = snapshot.containers().stream()
                 .filter(container -> !isTask(container))
                 .toList();
@@ -122,7 +122,7 @@ final class HostContainers {
         if (container.flag("HostConfig", "AutoRemove")) {
             // A command of "docker compose run", such as a migration, must not run twice.
             if (!inspect(name).has("Id") && !DockerSnapshot.isOneOff(container)) {
-                recreate(container);
+                new ContainerRequests(snapshot, container).create(api(), image(container));
             }
             api().deleteIfExists("/containers/" + HOLDER + container.text("Id"));
         }
@@ -142,45 +142,6 @@ final class HostContainers {
 
     private boolean isAwaited(JsonView needed) {
         return containers.stream().anyMatch(dependent -> ContainerOrder.needsHealthy(dependent, needed));
-    }
-
-    private void recreate(JsonView container) throws IOException {
-        Map<String, @Nullable Object> host = container.fields("HostConfig");
-        List<String> binds = new ArrayList<>(container.strings("HostConfig", "Binds"));
-        List<JsonView> mounts = container.list("HostConfig", "Mounts").stream()
-                .filter(mount -> !mount.text("Type").equals("volume")
-                        || !mount.text("Source").isEmpty())
-                .toList();
-        for (JsonView volume : volumes(container)) {
-            if (binds.stream().noneMatch(bind -> bind.startsWith(volume.text("Name") + ":"))
-                    && mounts.stream().noneMatch(mount -> mount.text("Source").equals(volume.text("Name")))) {
-                binds.add(bind(volume) + (volume.flag("RW") ? "" : ":ro"));
-            }
-        }
-        host.put("Binds", binds);
-        host.put("Mounts", mounts.stream().map(JsonView::fields).toList());
-        Map<String, Object> endpoints = new LinkedHashMap<>();
-        container.members("NetworkSettings", "Networks").forEach((network, endpoint) -> {
-            Map<String, @Nullable Object> settings = endpoint.fields();
-            settings.keySet().retainAll(List.of("Aliases", "IPAMConfig", "Links", "DriverOpts"));
-            endpoints.put(network, settings);
-        });
-        Map<String, @Nullable Object> request = container.fields("Config");
-        request.put("Image", image(container));
-        request.put("HostConfig", host);
-        // Docker 20.10 accepts only one network at creation.
-        String first = container.text("HostConfig", "NetworkMode").replaceFirst("^default$", "bridge");
-        Object endpoint = endpoints.remove(first);
-        if (endpoint != null) {
-            request.put("NetworkingConfig", Map.of("EndpointsConfig", Map.of(first, endpoint)));
-        }
-        String id = api().post("/containers/create?name=" + DockerSnapshot.name(container), request)
-                .text("Id");
-        for (Map.Entry<String, Object> other : endpoints.entrySet()) {
-            api().post(
-                            "/networks/" + ApiRequest.encode(other.getKey()) + "/connect",
-                            Map.of("Container", id, "EndpointConfig", other.getValue()));
-        }
     }
 
     /** Returns the name of a container's image, or its ID if that exists and the name has moved on. */

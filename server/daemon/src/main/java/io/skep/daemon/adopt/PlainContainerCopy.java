@@ -124,7 +124,7 @@ final class PlainContainerCopy {
     /** Saves the files of those that are stopped now. A call before the others stop shortens the next one. */
     void save() throws IOException {
         for (JsonView container : containers.all()) {
-            JsonView current = engine.find("/containers/" + container.text("Id") + "/json");
+            JsonView current = engine.find(PlainContainers.path(container) + "/json");
             if (!current.has("Id") || DockerSnapshot.isRunning(current) || container.flag("HostConfig", "AutoRemove")) {
                 continue;
             }
@@ -160,12 +160,12 @@ final class PlainContainerCopy {
                 PrivateFiles.createDirectory(directory(container));
                 created.put(marker, create(container, image(container, imageIds), report));
             } catch (IOException e) {
+                removeIncomplete(container);
                 if (DockerSnapshot.isRunning(container) || e instanceof ApiExchange.UnreachableException) {
                     throw new IOException(
                             "failed to create container " + DockerSnapshot.name(container) + ": " + e.getMessage(), e);
                 }
                 report.accept(omission(container, String.valueOf(e.getMessage())));
-                removeIncomplete(container);
             }
         }
         if (!created.isEmpty()) {

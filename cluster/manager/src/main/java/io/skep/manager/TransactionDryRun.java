@@ -8,6 +8,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.MovingNames;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,9 +35,12 @@ final class TransactionDryRun implements DryRun {
     private final List<String> deployed = new ArrayList<>();
 
     TransactionDryRun(ClusterAccess cluster, Instant now) {
-        ClusterState state = cluster.read();
+        this(cluster.read(), cluster::members, now);
+    }
+
+    TransactionDryRun(ClusterState state, Supplier<List<Member>> members, Instant now) {
         this.transaction = new Transaction(state, now);
-        this.handler = new CommandHandler(new RandomIds(), new NodeLiveness(state, now), cluster::members);
+        this.handler = new CommandHandler(new RandomIds(), new NodeLiveness(state, now), members);
         this.now = now;
     }
 

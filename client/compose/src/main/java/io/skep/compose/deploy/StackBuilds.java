@@ -83,8 +83,12 @@ public final class StackBuilds {
 
     /** Returns the name under which the nodes find the built image of a service. */
     public String tag(StackModel.Service service) throws IOException {
+        return tag(registry(), service);
+    }
+
+    public static String tag(RegistryOverview registry, StackModel.Service service) {
         // Without a host, nodes would look for the image on Docker Hub first.
-        String host = registry().enabled() ? "localhost:" + registry().port() : "localhost";
+        String host = registry.enabled() ? "localhost:" + registry.port() : "localhost";
         return service.image().startsWith(host + "/")
                 ? ServiceImage.familiar(service.image())
                 : host + "/" + Objects.requireNonNull(service.build()).repository() + ":latest";

@@ -40,6 +40,7 @@ final class ComposeFileReader {
     private final Set<String> ignoredKeys;
     private final Diagnostics diagnostics;
     private final LoadBudget budget;
+    private final Set<UnsetVariable> unset;
 
     /** @param directory the base of the file's relative paths */
     ComposeFileReader(
@@ -47,7 +48,9 @@ final class ComposeFileReader {
             Map<String, String> variables,
             Set<String> ignoredKeys,
             Diagnostics diagnostics,
-            LoadBudget budget) {
+            LoadBudget budget,
+            Set<UnsetVariable> unset) {
+        this.unset = unset;
         this.directory = directory;
         this.variables = variables;
         this.ignoredKeys = ignoredKeys;
@@ -289,7 +292,7 @@ final class ComposeFileReader {
 
     private ComposeNode pair(ComposeKey key, String path, String name, YamlPosition position, @Nullable String value)
             throws YamlException {
-        String text = value == null && key.type == ComposeKey.Type.VARIABLES ? variables.get(name) : value;
+        String text = value == null && key.type == ComposeKey.Type.VARIABLES ? variable(name, position) : value;
         budget.spend(position, name.length() + (value == null && text != null ? text.length() : 0));
         return new ComposeNode(ComposeKey.ITEM, ComposeNode.join(path, name), position, text);
     }
@@ -388,10 +391,17 @@ final class ComposeFileReader {
         }
         String text = Interpolation.expand(
                 scalar.text(),
-                variables::get,
+                name -> variable(name, value.position()),
                 name -> diagnostics.add(Severity.NOTE, value.position(), path, Interpolation.unsetMessage(name)));
         budget.spend(value.position(), Math.max(text.length(), scalar.text().length()));
         return new Scalar(value.position(), text, scalar.plain() && text.equals(scalar.text()));
+    }
+
+    private @Nullable String variable(String name, YamlPosition position) {
+        if (!variables.containsKey(name)) {
+            unset.add(new UnsetVariable(name, position));
+        }
+        return variables.get(name);
     }
 
     private static List<YamlValue> items(YamlValue value) {

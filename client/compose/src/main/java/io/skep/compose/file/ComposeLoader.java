@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,6 +33,7 @@ public final class ComposeLoader {
     private final ProjectFiles files;
     private final Diagnostics diagnostics;
     private final LoadBudget budget = new LoadBudget();
+    private final Set<UnsetVariable> unset = new LinkedHashSet<>();
 
     /** The includes and extended services that are being resolved, outermost first. */
     private final List<String> open = new ArrayList<>();
@@ -54,10 +56,20 @@ public final class ComposeLoader {
     /** Reads a project, and also activates the profiles of the services that a command names, as Compose does. */
     public static ComposeProject load(ComposeInput input, List<String> services, Diagnostics diagnostics)
             throws ComposeException {
+        ComposeProject project = loadValidParts(input, services, diagnostics);
+        diagnostics.requireNoErrors();
+        return project;
+    }
+
+    /**
+     * Reads a project without the values that it reports as errors.
+     *
+     * @throws ComposeException for invalid YAML or an exceeded limit
+     */
+    public static ComposeProject loadValidParts(ComposeInput input, List<String> services, Diagnostics diagnostics)
+            throws ComposeException {
         try {
-            ComposeProject project = new ComposeLoader(input, diagnostics).load(services);
-            diagnostics.requireNoErrors();
-            return project;
+            return new ComposeLoader(input, diagnostics).load(services);
         } catch (YamlException e) {
             diagnostics.add(Severity.ERROR, e.position(), "", e.reason());
             throw new ComposeException(diagnostics.all());
@@ -137,6 +149,7 @@ public final class ComposeLoader {
                 inactive.keySet(),
                 allProfiles,
                 variables,
+                unset,
                 files);
     }
 
@@ -260,7 +273,7 @@ public final class ComposeLoader {
     }
 
     private ComposeFileReader reader(String directory, Map<String, String> variables) {
-        return new ComposeFileReader(directory, variables, input.ignoredKeys(), diagnostics, budget);
+        return new ComposeFileReader(directory, variables, input.ignoredKeys(), diagnostics, budget, unset);
     }
 
     private ComposeNode included(ComposeNode include, Map<String, String> variables) throws YamlException {
@@ -369,8 +382,15 @@ public final class ComposeLoader {
             Function<String, @Nullable String> variables,
             Map<String, ComposeNode> into)
             throws YamlException {
+        Function<String, @Nullable String> recording = name -> {
+            String value = variables.apply(name);
+            if (value == null) {
+                unset.add(new UnsetVariable(name, origin.position()));
+            }
+            return value;
+        };
         for (ComposeSource source : sources(origin, List.of(path))) {
-            new DotEnv(source, variables, diagnostics, budget)
+            new DotEnv(source, recording, diagnostics, budget)
                     .parse(raw)
                     .forEach((name, value) ->
                             into.put(name, new ComposeNode(ComposeKey.ITEM, origin.path(), origin.position(), value)));

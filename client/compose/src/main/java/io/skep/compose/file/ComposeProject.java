@@ -23,6 +23,7 @@ public record ComposeProject(
         Set<String> inactiveServices,
         Set<String> profiles,
         Map<String, String> variables,
+        Set<UnsetVariable> unsetVariables,
         ProjectFiles files) {
     public Map<String, ComposeNode> services() {
         return root.get("services").members();
@@ -72,6 +73,7 @@ public record ComposeProject(
                 inactiveServices,
                 profiles,
                 variables,
+                unsetVariables,
                 files);
     }
 

@@ -50,7 +50,7 @@ public final class StackConverter {
         List<StackModel.Service> services = new ArrayList<>();
         Set<String> names = new HashSet<>();
         for (String key : dependencies.order()) {
-            StackModel.Service service = inPlace.labelled(converter.convert(key));
+            StackModel.Service service = AdoptionLabels.keep(scope, inPlace.labelled(converter.convert(key)));
             if (!names.add(service.name())) {
                 diagnostics.error(service.origin(), "another service also gets the name " + service.name());
             }

@@ -1,10 +1,10 @@
 package io.skep.control.update;
 
+import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.AnonymousVolumes;
 import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.ManagedBinds;
 import io.skep.control.volume.MountData;
@@ -89,7 +89,7 @@ final class ImageVolumeKeeper {
             for (Task task : state.tasksOfService(service.getId())) {
                 for (AnonymousVolume anonymous : task.getStatus().getContainer().getAnonymousVolumesList()) {
                     VolumeRecord volume =
-                            state.volumes().get(AnonymousVolumes.name(name, task.getSlot(), anonymous.getTarget()));
+                            state.volumes().get(AnonymousVolumeNames.of(name, task.getSlot(), anonymous.getTarget()));
                     if (TaskStates.isServing(task)
                             && volume != null
                             && now.isBefore(ProtoTimes.instant(volume.getMeta().getCreatedAt())

@@ -1,6 +1,6 @@
 package io.skep.control.volume;
 
-import io.skep.common.Digests;
+import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.NodeCapabilities;
@@ -14,11 +14,8 @@ import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeRecord;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,28 +26,7 @@ import org.jspecify.annotations.Nullable;
  * renames that volume, also while its container runs.
  */
 public final class AnonymousVolumes {
-    private static final Pattern PLAIN_TARGET = Pattern.compile("(/[a-zA-Z0-9_.]+)+");
-    private static final int TARGET_LENGTH_MAX = 64;
-    private static final int HASH_BYTES = 4;
-
     private AnonymousVolumes() {}
-
-    /** Returns the name of a kept volume. Slot 0 gives the name that a global service uses on each node. */
-    public static String name(String service, long slot, String target) {
-        return service + (slot == 0 ? "" : "." + slot) + ".anonymous" + words(target);
-    }
-
-    /** Turns a path into a part of a volume name, which differs for each path. */
-    static String words(String absolutePath) {
-        String path = MountLabels.normalized(absolutePath);
-        String words = path.replaceAll("[^a-zA-Z0-9_.]", "-");
-        if (words.length() > TARGET_LENGTH_MAX || !PLAIN_TARGET.matcher(path).matches()) {
-            words = words.substring(0, Math.min(words.length(), TARGET_LENGTH_MAX)) + "."
-                    + HexFormat.of()
-                            .formatHex(Digests.sha256().digest(path.getBytes(StandardCharsets.UTF_8)), 0, HASH_BYTES);
-        }
-        return words;
-    }
 
     /** Returns the task to send to its node, with names for its kept anonymous volumes. */
     public static Task named(Task task) {
@@ -62,7 +38,9 @@ public final class AnonymousVolumes {
         Task.Builder named = task.toBuilder();
         BackupMounts.imageVolumes(task.getSpec(), task.getServiceAnnotations()).stream()
                 .filter(mount -> VolumeRecords.claim(
-                                task, name(task.getServiceAnnotations().getName(), task.getSlot(), mount.getTarget()))
+                                task,
+                                AnonymousVolumeNames.of(
+                                        task.getServiceAnnotations().getName(), task.getSlot(), mount.getTarget()))
                         != null)
                 .forEach(named.getSpecBuilder().getContainerBuilder()::addMounts);
         for (Mount.Builder mount : named.getSpecBuilder().getContainerBuilder().getMountsBuilderList()) {
@@ -70,7 +48,8 @@ public final class AnonymousVolumes {
             if (MountData.of(given) instanceof MountData.Anonymous volume
                     && volume.isKeepable()
                     && !volume.isEphemeral()) {
-                String name = name(task.getServiceAnnotations().getName(), task.getSlot(), given.getTarget());
+                String name = AnonymousVolumeNames.of(
+                        task.getServiceAnnotations().getName(), task.getSlot(), given.getTarget());
                 if (perNode || VolumeRecords.claim(task, name) != null) {
                     mount.setSource(name).getVolumeOptionsBuilder().putLabels(SkepLabel.VOLUME_ANONYMOUS.key(), "kept");
                 }

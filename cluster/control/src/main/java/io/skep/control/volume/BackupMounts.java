@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
@@ -80,7 +81,7 @@ public final class BackupMounts {
 
     /** Returns the name of the record of a service's bind. */
     public static String bindName(String service, String source) {
-        return service + ".bind" + AnonymousVolumes.words(source);
+        return service + ".bind" + AnonymousVolumeNames.words(source);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.ImageVolumeChange;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
@@ -124,7 +125,7 @@ public final class KeptImageVolumes {
                         && use.getStack().equals(stack(service))
                         && use.getState() == DataUse.State.CURRENT
                         && data.getSource()
-                                .equals(AnonymousVolumes.name(use.getService(), use.getSlot(), use.getTarget()))) {
+                                .equals(AnonymousVolumeNames.of(use.getService(), use.getSlot(), use.getTarget()))) {
                     keepOnEachNode(spec);
                     if (inspected
                             ? use.getImage().equals(withoutDigest(spec.getTask()))

@@ -1,5 +1,6 @@
 package io.skep.control.volume;
 
+import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.EngineException;
 import io.skep.common.MountLabels;
 import io.skep.common.SharedVolumeTerms;
@@ -74,7 +75,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     private static NamedMount anonymous(Annotations service, long slot, Mount mount) {
-        return new NamedMount(AnonymousVolumes.name(service.getName(), slot, mount.getTarget()), true, mount);
+        return new NamedMount(AnonymousVolumeNames.of(service.getName(), slot, mount.getTarget()), true, mount);
     }
 
     /** A cheap pre-check, which returns false for most tasks without mounts. */

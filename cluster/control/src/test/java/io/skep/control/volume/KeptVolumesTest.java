@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
@@ -164,9 +165,9 @@ final class KeptVolumesTest {
     @ParameterizedTest
     @CsvSource({"/a/b, /a-b", "/ü, /ä", "/a b, /a/b"})
     void differentTargetsGetDifferentValidNames(String one, String other) {
-        assertThat(AnonymousVolumes.name("app", 1, one))
-                .isNotEqualTo(AnonymousVolumes.name("app", 1, other))
-                .isEqualTo(AnonymousVolumes.name("app", 1, one + "/"))
+        assertThat(AnonymousVolumeNames.of("app", 1, one))
+                .isNotEqualTo(AnonymousVolumeNames.of("app", 1, other))
+                .isEqualTo(AnonymousVolumeNames.of("app", 1, one + "/"))
                 .matches("[a-zA-Z0-9][a-zA-Z0-9_.-]+");
     }
 }

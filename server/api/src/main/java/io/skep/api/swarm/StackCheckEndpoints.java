@@ -97,6 +97,12 @@ public final class StackCheckEndpoints {
                 volumes.missing());
     }
 
+    static List<Rejection> rejections(DryRun dryRun, StackCheckRequest request) {
+        Check check = new Check(dryRun, ApiVersion.NEWEST);
+        check.run(request);
+        return check.rejections;
+    }
+
     private static Set<String> mountedPaths(List<Service> services, List<String> paths) {
         return services.stream()
                 .flatMap(service -> service.getSpec().getTask().getContainer().getMountsList().stream())

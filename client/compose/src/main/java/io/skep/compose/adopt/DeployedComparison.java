@@ -1,0 +1,142 @@
+package io.skep.compose.adopt;
+
+import io.skep.common.JsonView;
+import io.skep.compose.deploy.DeployOptions;
+import io.skep.compose.deploy.RegistryLogins;
+import io.skep.compose.deploy.ServiceImage;
+import io.skep.compose.deploy.SpecEdits;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.deploy.StackChange;
+import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.deploy.StackPlanner;
+import io.skep.compose.file.ComposeException;
+import io.skep.compose.file.ComposeInput;
+import io.skep.compose.file.ComposeLoader;
+import io.skep.compose.file.ComposeProject;
+import io.skep.compose.file.Diagnostic;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.spec.BindOptions;
+import io.skep.compose.spec.CommandSite;
+import io.skep.compose.spec.DeployedStack;
+import io.skep.compose.spec.RelativeBinds;
+import io.skep.compose.spec.Shipment;
+import io.skep.compose.spec.StackConverter;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * How a project's files on a node differ from its deployed stack, apart from image digests and placement.
+ *
+ * @param differences without secret values; empty if the files describe the stack
+ * @param images the image name of each service, by its key; empty for one that is only built
+ */
+public record DeployedComparison(List<String> differences, Map<String, String> images) {
+    /** The fields of a spec that do not affect a container. */
+    private static final Pattern IRRELEVANT = Pattern.compile("Job|Tasks|UpdateStatus|RegistryAuth|Labels|Placement.*"
+            + "|Labels\\.io\\.skep\\.(depends-on|near|project|binds|volumes|backup|data|compose|proxy|update).*");
+
+    /**
+     * Compares, and changes nothing.
+     *
+     * @param files empty for the default ones
+     */
+    public static DeployedComparison of(
+            ProjectShell shell,
+            StackApi api,
+            String nodeId,
+            String stack,
+            String directory,
+            List<String> files,
+            List<String> envFiles)
+            throws IOException {
+        try {
+            ComposeInput input;
+            try {
+                input = new ProjectSources(new HostProjectFiles(shell, directory), files, envFiles)
+                        .input(stack, Map.of());
+            } catch (IOException e) {
+                return new DeployedComparison(List.of(String.valueOf(e.getMessage())), Map.of());
+            }
+            return compare(api, nodeId, input);
+        } catch (ComposeException e) {
+            return new DeployedComparison(
+                    e.diagnostics().stream()
+                            .filter(Diagnostic::isError)
+                            .map(DeclaredProject::describe)
+                            .toList(),
+                    Map.of());
+        } catch (UncheckedIOException e) {
+            throw new IOException("failed to read the files of project " + stack + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static DeployedComparison compare(StackApi api, String nodeId, ComposeInput input) throws IOException {
+        Diagnostics diagnostics = new Diagnostics();
+        DeployedStack deployed = StackPlanner.deployed(api, input.name());
+        ComposeProject project =
+                ComposeLoader.load(input, List.copyOf(deployed.specs().keySet()), diagnostics);
+        StackModel all = StackConverter.convert(
+                project,
+                new BindOptions(RelativeBinds.SHIP, Set.of(), new CommandSite(nodeId, List.of(), Map.of(), true)),
+                deployed,
+                diagnostics);
+        Map<String, String> images = new TreeMap<>();
+        project.services()
+                .forEach((key, service) -> images.put(key, service.get("image").text()));
+        List<String> differences = new ArrayList<>();
+        all.shipments().stream()
+                .filter(shipment -> shipment.kind() == Shipment.Kind.WRITABLE)
+                .forEach(shipment ->
+                        differences.add("the data of " + shipment.path() + " is in the volume " + shipment.volume()));
+        if (differences.isEmpty()) {
+            Map<String, ServiceImage> pinned = new HashMap<>();
+            for (StackModel.Service service : all.services()) {
+                JsonView spec = deployed.specs().get(service.name());
+                if (spec != null
+                        && !service.image().isEmpty()
+                        && !service.image().equals(spec.text("Labels", StackModel.IMAGE))) {
+                    differences.add("service " + service.name() + " has another image");
+                }
+                pinned.put(
+                        service.name(),
+                        new ServiceImage(
+                                spec == null
+                                        ? "localhost/new"
+                                        : spec.text(SpecEdits.TASK, SpecEdits.CONTAINER, "Image"),
+                                List.of()));
+            }
+            StackPlan plan = new StackPlanner(
+                            api,
+                            all,
+                            new DeployOptions(true, DeployOptions.Resolve.NEVER, RegistryLogins.NONE),
+                            diagnostics)
+                    .plan(pinned);
+            plan.removals().forEach(removal -> differences.add("service " + removal.name() + " is not in the files"));
+            plan.changedServices().forEach(step -> describe(step).ifPresent(differences::add));
+        }
+        return new DeployedComparison(differences, images);
+    }
+
+    private static Optional<String> describe(StackPlan.ServiceStep step) {
+        if (step.id().isEmpty()) {
+            return Optional.of("service " + step.name() + " is not deployed");
+        }
+        List<String> fields = step.change().fields().stream()
+                .map(StackChange.Field::path)
+                .filter(IRRELEVANT.asMatchPredicate().negate())
+                .distinct()
+                .toList();
+        return fields.isEmpty()
+                ? Optional.empty()
+                : Optional.of("service " + step.name() + " differs in " + String.join(", ", fields));
+    }
+}

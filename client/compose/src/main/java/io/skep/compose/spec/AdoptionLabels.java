@@ -1,0 +1,40 @@
+package io.skep.compose.spec;
+
+import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Keeps what an adoption has recorded about a service's files from one deployment to the next. */
+final class AdoptionLabels {
+    private AdoptionLabels() {}
+
+    /** Also reports the variables that the service got from a shell, and would lose now. */
+    static StackModel.Service keep(StackScope scope, StackModel.Service service) {
+        Map<String, String> deployed = scope.deployed()
+                .specs()
+                .getOrDefault(service.name(), JsonView.EMPTY)
+                .texts("Labels");
+        for (String name : MountLabels.entries(deployed, SkepLabel.PROJECT_VARIABLES.key())) {
+            if (scope.project().unsetVariables().stream()
+                    .anyMatch(unset -> unset.name().equals(name))) {
+                scope.diagnostics()
+                        .error(
+                                service.origin(),
+                                "the variable " + name
+                                        + " is not set, but had a value under Docker Compose; add it to .env. To see the values in use, run: skep service inspect "
+                                        + service.name());
+            }
+        }
+        Map<String, String> labels = new JsonView(service.spec()).texts("Labels");
+        for (SkepLabel label :
+                List.of(SkepLabel.PROJECT_FILES, SkepLabel.PROJECT_ENV_FILES, SkepLabel.PROJECT_VARIABLES)) {
+            labels.computeIfAbsent(label.key(), deployed::get);
+        }
+        Map<String, Object> spec = new LinkedHashMap<>(service.spec());
+        spec.put("Labels", labels);
+        return new StackModel.Service(service.name(), service.origin(), spec, service.build());
+    }
+}

@@ -43,8 +43,8 @@ public final class InventoryProbe {
                 .count();
         if (skepHosts == 0) {
             throw new IOException(
-                    "all hosts run Docker, but a manager must run Skep; add a host, disable Docker on one,"
-                            + " or take over their swarm with skep cluster adopt");
+                    "all hosts run Docker, but a manager must run Skep; move their containers and data into Skep"
+                            + " with skep cluster adopt, add a host, or disable Docker on one");
         }
         int vacancies = found.values().stream().anyMatch(Probed::isManager) ? 0 : skepHosts >= 3 ? 3 : 1;
         List<InventoryHost> hosts = new ArrayList<>();

@@ -113,8 +113,7 @@ final class HostChecks {
             add(
                     host,
                     "no Skep package for " + machine.architecture()
-                            + " found; build it with \"bin/package --deb --with-java --for " + machine.architecture()
-                            + "\", and name it or its directory with --package");
+                            + " found; download one from a release or build it, and name it or its directory with --package");
         }
         if (host.skepPackage() != null && (host.has(HostStep.INSTALL) || host.has(HostStep.UPGRADE))) {
             String problem = host.skepPackage().glibcProblem(machine.glibc());

@@ -62,7 +62,7 @@ final class HostChecksTest {
             engine: docker | windows: true, build: 27.0.1, hostname: OAK | it has the same host name as oak (oak); rename it in PowerShell: Rename-Computer -NewName NAME -Restart
             engine: docker | windows: true, build: 27.0.1, machineId: id-oak | it has the same machine ID as oak (id-oak); list each host once; give a cloned virtual machine a new BIOS UUID in its hypervisor
             ``             | architecture: armv7l                     | unsupported architecture armv7l: Skep needs 64-bit x64 or ARM64; use "engine: docker"
-            ``             | architecture: arm64                      | no Skep package for arm64 found; build it with "bin/package --deb --with-java --for arm64", and name it or its directory with --package
+            ``             | architecture: arm64                      | no Skep package for arm64 found; download one from a release or build it, and name it or its directory with --package
             ``             | glibc: '2.36'                            | glibc 2.36 is too old: skep.deb needs 2.38 or newer; upgrade the operating system, or name a package built for it with --package
             ``             | glibc: '2.36', node: worker, build: earlier | glibc 2.36 is too old: skep.deb needs 2.38 or newer; upgrade the operating system, or name a package built for it with --package
             ``             | kernel: 5.5.19                           | kernel 5.5.19 is too old: Skep needs 5.6 or newer

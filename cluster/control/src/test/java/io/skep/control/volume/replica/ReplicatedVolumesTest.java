@@ -34,6 +34,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeBackup;
 import io.skep.wire.VolumeMove.Phase;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
@@ -340,7 +341,8 @@ final class ReplicatedVolumesTest {
         assertThat(nodes.roles("data")).isEqualTo("a ALONE b");
         assertThat(why())
                 .contains("its standby lacks acknowledged writes", "lose the writes since " + since)
-                .contains("wait for the node", "skep volume adopt data --node host-b", "skep volume restore data");
+                .contains("wait for the node", "skep volume adopt data --node host-b")
+                .doesNotContain("skep volume restore");
 
         nodes.run(adopt("b"));
         assertThat(nodes.operation("data", Role.PRIMARY).getReplica().getPair().getForce())
@@ -364,6 +366,12 @@ final class ReplicatedVolumesTest {
         deployInSync("data");
         nodes.report(nodes.operation("data", Role.PRIMARY), Event.SYNCING, "");
         lose("a");
+        cluster()
+                .change(transaction -> transaction.put(
+                        Kind.VOLUME,
+                        nodes.volume("data").toBuilder()
+                                .setLastBackup(VolumeBackup.getDefaultInstance())
+                                .build()));
         assertThat(why()).contains("skep volume restore data").doesNotContain("adopt");
         assertThat(cluster().rejection(adopt("b"))).contains("its sync has not finished");
     }

@@ -43,6 +43,7 @@ class CommandTreeTest {
             "cluster apply",
             "cluster add",
             "cluster shutdown",
+            "cluster leave",
             "cluster reset",
             "completion",
             "cp",

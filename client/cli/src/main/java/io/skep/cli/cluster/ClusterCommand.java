@@ -32,6 +32,7 @@ public final class ClusterCommand implements Runnable {
                 .addSubcommand(new ClusterRebootCommand(raw))
                 .addSubcommand(new ClusterShutdownCommand(raw))
                 .addSubcommand(new ClusterAdoptCommand(raw))
+                .addSubcommand(new ClusterLeaveCommand(raw))
                 .addSubcommand(new ClusterResetCommand(raw));
     }
 

@@ -51,6 +51,10 @@ final class ClusterResetCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Inventory inventory = InventoryReader.read(options.file());
         ClusterProgress progress = new ClusterProgress(terminal);
+        if (volumes) {
+            progress.note(
+                    "warning: --volumes also deletes the volumes that were adopted from Docker Compose; Docker has no copy of them.");
+        }
         if (!confirmed) {
             progress.note(
                     "This deletes all services, secrets, configs and networks, and Skep with its containers and images, on "
@@ -60,6 +64,7 @@ final class ClusterResetCommand implements Callable<Integer> {
                                             .map(InventoryHost::name)
                                             .toList()) + ".");
             progress.note(volumes ? "It also deletes the volumes." : "Volumes are kept.");
+            progress.note("To keep the apps running under Docker Compose, use skep cluster leave instead.");
             terminal.out().print("Type the name of the cluster (" + inventory.name() + ") to continue: ");
             terminal.out().flush();
             String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();

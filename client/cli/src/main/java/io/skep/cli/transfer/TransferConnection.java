@@ -12,7 +12,6 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.skep.apitypes.WaitNotices;
-import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.DaemonResponses;
 import io.skep.common.TransferFrame;
 import io.skep.http.ApiExchange;
@@ -57,14 +56,15 @@ public final class TransferConnection implements AutoCloseable {
 
     /** Starts a transfer. The consumers get the node's lines of text, on another thread. */
     public static TransferConnection open(
-            DaemonClient daemon, String path, Consumer<String> progress, Consumer<String> warnings) throws IOException {
+            EngineConnection.Dialer daemon, String path, Consumer<String> progress, Consumer<String> warnings)
+            throws IOException {
         FullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, path);
         request.headers()
                 .set(HttpHeaderNames.HOST, "engine")
                 .set(WaitNotices.REQUEST_HEADER, 1)
                 .set(HttpHeaderNames.CONNECTION, "Upgrade")
                 .set(HttpHeaderNames.UPGRADE, "tcp");
-        EngineConnection connection = daemon.connect();
+        EngineConnection connection = daemon.dial();
         try {
             ApiExchange exchange = ApiExchange.send(connection, request).afterWaiting();
             if (exchange.status() != 101) {

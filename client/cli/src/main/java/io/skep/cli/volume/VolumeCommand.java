@@ -66,7 +66,7 @@ public final class VolumeCommand implements Runnable {
     static TransferConnection transfer(CommandContext terminal, DaemonClient daemon, RouteCall<?, ?, ?> call)
             throws IOException {
         return TransferConnection.open(
-                daemon,
+                daemon::connect,
                 call.uri(),
                 line -> terminal.out().println("  " + line),
                 text -> terminal.err().println("WARNING: " + text));

@@ -112,6 +112,20 @@ public final class DockerContexts {
                 PrivateFiles.Readers.EVERYONE);
     }
 
+    /** Removes the context of a host. If the cluster's own leads there too, it then leads to the successor. */
+    void removeHost(String host, String successor) throws IOException {
+        Set<String> kept = names(true);
+        String next = endpoint(cluster + "-" + successor);
+        if (kept.remove(cluster + "-" + host) && managerEndpoint().equals(endpoint(cluster + "-" + host))) {
+            if (next.isEmpty()) {
+                kept.remove(cluster);
+            } else {
+                writeMetadata(cluster, next);
+            }
+        }
+        retain(kept);
+    }
+
     /** Removes the cluster's contexts other than those named. */
     void retain(Set<String> kept) throws IOException {
         for (String name : names(true)) {

@@ -143,7 +143,7 @@ final class LinuxScript {
     }
 
     static LinuxScript uninstall(DaemonFacts skep, boolean deleteVolumes) throws IOException {
-        return load("uninstall")
+        return load("before-removal", "uninstall")
                 .set("DATA_ROOT", LinuxDaemon.SKEP.dataRoot(skep.settings()))
                 .set("VOLUMES", deleteVolumes);
     }

@@ -1,6 +1,12 @@
 # shellcheck shell=sh
 # Stops Skep's containers, and removes Skep and its data. Volumes and local backups stay unless VOLUMES is set.
 lock
+! grep -qsE '"Stage":"(switching|creating|starting)"' /var/lib/skep-leave/journal.json ||
+  fail "its return to Docker Compose is unfinished; run skep cluster leave again first"
+rm -rf /var/lib/skep-leave
+report() { while IFS= read -r line; do notice "$line"; done; }
+held=$(hold_docker)
+[ -z "$held" ] || echo "$held" | report
 if [ -d /opt/skep/bin ] && [ "$(skep_home)" = /opt/skep ]; then
   # With SIGPWR, skepd stops its containers and removes its networks.
   override=/run/systemd/system/skepd.service.d/zz-remove.conf
@@ -25,4 +31,7 @@ if cd "$DATA_ROOT" 2>/dev/null; then
   [ ! -d engine ] || find engine -mindepth 1 -maxdepth 1 ! -name volumes -exec rm -rf --one-file-system {} +
   [ -z "$VOLUMES" ] || rm -rf --one-file-system engine backups
 fi
+name_data | report
+# The snapshot says which projects came from this host; the other records are about a cluster that is gone.
+[ ! -d /var/lib/skep/adoption ] || find /var/lib/skep/adoption -maxdepth 1 -type f ! -name snapshot.json -delete
 rm -f "${state:?}/installing" "$state"/package.*

@@ -1,0 +1,102 @@
+package io.skep.cli.leave;
+
+import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
+import io.skep.common.label.SkepLabel;
+import io.skep.http.DockerSnapshot;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The place of a Compose project on its host.
+ *
+ * @param files the owner's Compose files, if any
+ * @param shared whether another project has the same directory, and with it the same {@code .env}
+ */
+public record ComposeHome(String project, String directory, List<String> files, List<String> envFiles, boolean shared) {
+    static final String DEFAULT_FILE = "compose.yaml";
+
+    private static final List<String> STANDARD_FILES =
+            List.of(DEFAULT_FILE, "compose.yml", "docker-compose.yml", "docker-compose.yaml");
+    private static final String DIRECTORY_LABEL = DockerSnapshot.PROJECT_LABEL + ".working_dir";
+
+    /**
+     * Finds the directory of a stack on a host, or chooses a new one.
+     *
+     * @param adopted the containers of the host's projects at its adoption
+     * @param given the directory that the user has named, or empty
+     */
+    static ComposeHome find(
+            LeavingHost host, String stack, ClusterContents cluster, Map<String, List<JsonView>> adopted, String given)
+            throws IOException {
+        String project = stack.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "-");
+        JsonView former = adopted.getOrDefault(stack, List.of()).stream()
+                .max(Comparator.comparing(container -> container.text("Created")))
+                .orElse(JsonView.EMPTY);
+        String formerDirectory = DockerSnapshot.label(former, DIRECTORY_LABEL);
+        List<String> candidates = new ArrayList<>();
+        cluster.servicesOf(stack)
+                .forEach(service -> candidates.add(service.text("Spec", "Labels", SkepLabel.PROJECT_DIRECTORY.key())));
+        candidates.add(formerDirectory);
+        candidates.removeIf(path -> !path.startsWith("/"));
+        candidates.removeAll(host.missing(candidates));
+        String directory =
+                !given.isEmpty() ? given : candidates.isEmpty() ? "/srv/compose/" + project : candidates.getFirst();
+        boolean shared = cluster.services().stream()
+                        .anyMatch(other -> !ClusterContents.stack(other).equals(stack)
+                                && other.text("Spec", "Labels", SkepLabel.PROJECT_DIRECTORY.key())
+                                        .equals(directory))
+                || adopted.entrySet().stream()
+                        .anyMatch(other -> !other.getKey().equals(stack)
+                                && DockerSnapshot.label(other.getValue().getFirst(), DIRECTORY_LABEL)
+                                        .equals(directory));
+        List<String> files = paths(former, "config_files", directory);
+        // The files of an earlier departure are those that .env names.
+        String redirected = host.call("redirection", Map.of("DIRECTORY", directory));
+        if (!redirected.isEmpty()) {
+            return new ComposeHome(project, directory, List.of(directory + "/" + redirected), List.of(), shared);
+        }
+        if (directory.equals(formerDirectory)
+                && !files.isEmpty()
+                && host.missing(files).isEmpty()) {
+            return new ComposeHome(project, directory, files, paths(former, "environment_file", directory), shared);
+        }
+        return new ComposeHome(
+                project,
+                directory,
+                standardFiles(host.list(directory)).stream()
+                        .map(name -> directory + "/" + name)
+                        .toList(),
+                List.of(),
+                shared);
+    }
+
+    private static List<String> paths(JsonView container, String label, String directory) {
+        return Stream.of(DockerSnapshot.label(container, DockerSnapshot.PROJECT_LABEL + "." + label)
+                        .split(",", -1))
+                .filter(path -> !path.isEmpty())
+                .map(path -> MountLabels.normalized(path.startsWith("/") ? path : directory + "/" + path))
+                .toList();
+    }
+
+    /** Returns the files that Docker Compose chooses among a directory's entries. */
+    static List<String> standardFiles(Collection<String> entries) {
+        return Stream.concat(
+                        STANDARD_FILES.stream().filter(entries::contains).limit(1),
+                        STANDARD_FILES.stream()
+                                .map(name -> name.replace(".", ".override."))
+                                .filter(entries::contains)
+                                .limit(1))
+                .toList();
+    }
+
+    String staging() {
+        return directory + "/.skep-leave-" + project;
+    }
+}

@@ -68,6 +68,16 @@ final class ClusterPlanOptions {
             description = "How long a node may take to become healthy (default: 2m)")
     private Duration timeout = Duration.ofMinutes(2);
 
+    ClusterPlanOptions() {}
+
+    /** For a command that has only these options. */
+    ClusterPlanOptions(List<Path> packages, @Nullable Path certificates, boolean replaceCa, Duration timeout) {
+        this.packages = packages;
+        this.certificates = certificates;
+        this.replaceCa = replaceCa;
+        this.timeout = timeout;
+    }
+
     Provisioner provisioner(
             CommandContext terminal, Path file, Inventory inventory, ClusterHosts hosts, ClusterProgress progress)
             throws IOException {

@@ -4,7 +4,10 @@ import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.registry.RegistryOverview;
+import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.common.JsonView;
+import io.skep.http.ApiClient;
 import io.skep.http.DockerSnapshot;
 import io.skep.provision.apply.NodeAdmission;
 import io.skep.provision.apply.ProvisionProgress;
@@ -31,6 +34,8 @@ import java.util.stream.Collectors;
 
 /** Makes and prints the plan for Compose hosts. Changes nothing. */
 final class AdoptionReview {
+    private static final int DNS_PORT = 53;
+
     /** What a new host may cause on the other nodes. */
     private static final Set<HostStep> HARMLESS = Set.of(
             HostStep.FIREWALL, HostStep.DEPENDENCIES, HostStep.REPLICATION_PACKAGES, HostStep.PROMOTE, HostStep.LABELS);
@@ -74,7 +79,7 @@ final class AdoptionReview {
                 findings.addAll(host.check(file, plan.request(admission.cluster() != null)));
             }
             checkSettings(node.host(), Objects.requireNonNull(dockers.get(node.host())), findings);
-            checkProxy(node, AppCheck.probes(host, plan.docker(), node.address()), findings);
+            checkPorts(node, AppCheck.probes(host, plan.docker(), node.address()), findings);
             plans.forEach(
                     (other, earlier) -> findings.addAll(conflicts(plan.docker(), other.name(), earlier.docker())));
             plans.put(host, plan);
@@ -137,19 +142,27 @@ final class AdoptionReview {
         });
     }
 
-    /** The cluster's proxy would have the port before the app starts. */
-    private void checkProxy(HostPlan node, List<AppProbe> probes, List<Finding> findings) {
-        for (int port : new ProxyPlanner(inventory.inventory()).ports(node.host(), admission.cluster())) {
-            probes.stream()
-                    .filter(probe -> probe.port() == port)
-                    .findFirst()
-                    .ifPresent(
-                            probe -> findings.add(
-                                    AdoptionFindings.blocker(
-                                            FindingCode.ADOPTION_NETWORK_UNSUPPORTED,
-                                            probe.container() + " has port " + port
-                                                    + ", which the cluster's HTTPS proxy uses on every node; give one of them another port")));
+    /** The cluster's own servers would have a port before the app starts. */
+    private void checkPorts(HostPlan node, List<AppProbe> probes, List<Finding> findings) throws IOException {
+        Map<Integer, String> servers = new TreeMap<>();
+        new ProxyPlanner(inventory.inventory())
+                .ports(node.host(), admission.cluster())
+                .forEach(port -> servers.put(port, "HTTPS proxy"));
+        if (node.settings().values().containsKey("lan-domain")) {
+            servers.put(DNS_PORT, "LAN DNS");
         }
+        ApiClient manager = admission.manager();
+        RegistryOverview registry = manager == null ? null : manager.find(RegistryRoutes.STATUS.at());
+        if (registry != null && registry.enabled()) {
+            servers.put(registry.port(), "registry");
+        }
+        servers.forEach((port, server) -> probes.stream()
+                .filter(probe -> probe.port() == port)
+                .findFirst()
+                .ifPresent(probe -> findings.add(AdoptionFindings.blocker(
+                        FindingCode.ADOPTION_NETWORK_UNSUPPORTED,
+                        probe.container() + " has port " + port + ", which the cluster's " + server
+                                + " uses on every node; turn one of them off, or change its port"))));
     }
 
     /** Compares two hosts that are adopted together, neither of which the cluster knows yet. */

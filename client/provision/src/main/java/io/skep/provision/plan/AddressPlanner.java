@@ -83,18 +83,25 @@ public final class AddressPlanner {
 
     /** Returns the networks that a host is on or has a route to, without those of containers. */
     static List<Subnet> lan(MachineFacts machine) {
-        return Stream.concat(machine.addresses().stream(), machine.routes().stream())
-                // Ignore the two /1 routes with which a VPN overrides the default route.
-                .filter(own -> !own.isForContainers() && own.subnet().length() >= 8)
+        return links(machine)
+                .filter(own -> !own.isForContainers())
                 .map(own -> own.subnet().network())
                 .distinct()
                 .toList();
     }
 
+    private static Stream<LinkSubnet> links(MachineFacts machine) {
+        return Stream.concat(machine.addresses().stream(), machine.routes().stream())
+                // Ignore the two /1 routes with which a VPN overrides the default route.
+                .filter(own -> own.subnet().length() >= 8);
+    }
+
     /** Returns Docker's default pool if no host uses a part of it, and otherwise a free /16. */
     static String pool(Collection<HostFacts> hosts) {
-        List<Subnet> used =
-                hosts.stream().flatMap(host -> lan(host.machine()).stream()).toList();
+        List<Subnet> used = hosts.stream()
+                .flatMap(host -> links(host.machine()))
+                .map(own -> own.subnet().network())
+                .toList();
         return Stream.of(
                         Stream.of(DEFAULT_POOL),
                         IntStream.rangeClosed(200, 255).mapToObj(number -> "10." + number + ".0.0/16"),

@@ -63,6 +63,9 @@ public final class SshClient implements AutoCloseable {
      * @throws IOException if the host is unreachable or rejects the login
      */
     public void connect(SshTarget target) throws IOException {
+        if (runsLocally(target)) {
+            return;
+        }
         SshProcess.Result result;
         try {
             result = logIn(target);
@@ -133,6 +136,13 @@ public final class SshClient implements AutoCloseable {
                 .output()
                 .lines()
                 .toList();
+    }
+
+    /** Returns a target for this host that never uses ssh, whose processes would end with the user's session. */
+    public SshTarget thisHost() {
+        SshTarget target = SshTarget.parse("localhost");
+        local.add(target);
+        return target;
     }
 
     /** Returns whether {@link #connect} has chosen a local shell for a host. */

@@ -115,7 +115,7 @@ final class PlannedChangesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             tun0 0.0.0.0/1                    | 10.0.0.0/8
-            docker0 10.1.0.0/16               | 10.0.0.0/8
+            docker0 10.1.0.0/16               | 10.200.0.0/16
             eth0 10.1.0.0/24                  | 10.200.0.0/16
             eth0 10.200.0.0/15                | 10.202.0.0/16
             wg0 10.0.0.0/8                    | 172.23.0.0/16

@@ -13,7 +13,7 @@ import java.util.Map;
  * @param sharesCluster whether the cluster has other hosts, so that this one cannot undo its adoption alone
  */
 public record AdoptionRequest(
-        List<String> containers, List<VolumeHandover> volumes, Map<String, String> imageNames, boolean sharesCluster) {
+        List<String> containers, List<MovedVolume> volumes, Map<String, String> imageNames, boolean sharesCluster) {
     public AdoptionRequest {
         containers = List.copyOf(containers);
         volumes = List.copyOf(volumes);
@@ -23,7 +23,7 @@ public record AdoptionRequest(
     public static AdoptionRequest read(JsonView json) {
         return new AdoptionRequest(
                 json.strings("Containers"),
-                json.list("Volumes").stream().map(VolumeHandover::read).toList(),
+                json.list("Volumes").stream().map(MovedVolume::read).toList(),
                 json.texts("ImageNames"),
                 json.flag("SharesCluster"));
     }
@@ -31,7 +31,7 @@ public record AdoptionRequest(
     public Map<String, Object> json() {
         return Map.of(
                 "Containers", containers,
-                "Volumes", volumes.stream().map(VolumeHandover::json).toList(),
+                "Volumes", volumes.stream().map(MovedVolume::json).toList(),
                 "ImageNames", imageNames,
                 "SharesCluster", sharesCluster);
     }

@@ -11,7 +11,7 @@ import java.util.Map;
  * @param images the tags that Docker gets, each with the image's name or ID in Skep
  * @param projects the Compose projects whose old containers Docker must not keep
  */
-public record ReturnRequest(List<VolumeHandover> volumes, Map<String, String> images, List<String> projects) {
+public record ReturnRequest(List<MovedVolume> volumes, Map<String, String> images, List<String> projects) {
     public ReturnRequest {
         volumes = List.copyOf(volumes);
         images = Map.copyOf(images);
@@ -20,14 +20,14 @@ public record ReturnRequest(List<VolumeHandover> volumes, Map<String, String> im
 
     public static ReturnRequest read(JsonView json) {
         return new ReturnRequest(
-                json.list("Volumes").stream().map(VolumeHandover::read).toList(),
+                json.list("Volumes").stream().map(MovedVolume::read).toList(),
                 json.texts("Images"),
                 json.strings("Projects"));
     }
 
     public Map<String, Object> json() {
         return Map.of(
-                "Volumes", volumes.stream().map(VolumeHandover::json).toList(),
+                "Volumes", volumes.stream().map(MovedVolume::json).toList(),
                 "Images", images,
                 "Projects", projects);
     }

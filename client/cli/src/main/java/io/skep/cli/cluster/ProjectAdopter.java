@@ -7,7 +7,7 @@ import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
 import io.skep.common.adopt.AdoptionRequest;
 import io.skep.common.adopt.AdoptionStage;
-import io.skep.common.adopt.VolumeHandover;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.adopt.AdoptedImages;
 import io.skep.compose.adopt.AdoptedStack;
@@ -63,9 +63,9 @@ final class ProjectAdopter implements WorkloadAdopter {
             plan = ProjectAdoptionPlan.of(
                     source.docker(), (script, variables) -> source.shell().run(script, variables, SCRIPT_TIMEOUT), api);
         }
-        List<VolumeHandover> renamed = plan.stacks().stream()
+        List<MovedVolume> renamed = plan.stacks().stream()
                 .flatMap(stack -> stack.anonymousVolumes().entrySet().stream())
-                .map(names -> new VolumeHandover(
+                .map(names -> new MovedVolume(
                         names.getKey(), names.getValue(), Map.of(SkepLabel.VOLUME_ANONYMOUS.key(), "kept")))
                 .toList();
         Map<String, Object> saved = new LinkedHashMap<>();

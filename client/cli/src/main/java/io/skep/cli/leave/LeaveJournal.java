@@ -1,8 +1,8 @@
 package io.skep.cli.leave;
 
 import io.skep.common.JsonView;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.common.adopt.ReturnRequest;
-import io.skep.common.adopt.VolumeHandover;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,7 +25,7 @@ public record LeaveJournal(
         List<String> completed,
         List<ReturnedProject> projects,
         List<JsonView> networks,
-        List<VolumeHandover> volumes) {
+        List<MovedVolume> volumes) {
 
     /** The step that may have begun. */
     public enum Stage {
@@ -43,7 +43,7 @@ public record LeaveJournal(
         return new LeaveJournal(next, request, nodeId, endsCluster, running, completed, projects, networks, volumes);
     }
 
-    LeaveJournal with(List<ReturnedProject> changed, List<VolumeHandover> handed) {
+    LeaveJournal with(List<ReturnedProject> changed, List<MovedVolume> handed) {
         return new LeaveJournal(stage, request, nodeId, endsCluster, running, completed, changed, networks, handed);
     }
 

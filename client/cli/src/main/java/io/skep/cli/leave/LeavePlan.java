@@ -4,8 +4,8 @@ import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.common.adopt.ReturnRequest;
-import io.skep.common.adopt.VolumeHandover;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
@@ -278,7 +278,7 @@ final class LeavePlan {
     }
 
     /** Returns the host's volumes, without the stale copies and the caches of the cluster. */
-    List<VolumeHandover> volumes(ClusterContents now, List<ReturnedProject> projects) throws IOException {
+    List<MovedVolume> volumes(ClusterContents now, List<ReturnedProject> projects) throws IOException {
         Set<String> skipped = new HashSet<>();
         projects.forEach(project -> skipped.addAll(project.exported()));
         for (VolumeDetails volume : now.volumes()) {
@@ -302,7 +302,7 @@ final class LeavePlan {
                 .flatMap(container -> container.list("Mounts").stream())
                 .map(mount -> mount.text("Name"))
                 .collect(Collectors.toSet());
-        List<VolumeHandover> handed = new ArrayList<>();
+        List<MovedVolume> handed = new ArrayList<>();
         for (JsonView volume : host.skep().api().get("/volumes").list("Volumes")) {
             String name = volume.text("Name");
             boolean cache = volume.has("Labels", SkepLabel.FILES.key())
@@ -314,7 +314,7 @@ final class LeavePlan {
                             .flatMap(project -> project.services().stream())
                             .noneMatch(service -> service.data().containsValue(name));
             if (!skipped.contains(name) && (mounted.contains(name) || !(cache || scratch))) {
-                handed.add(new VolumeHandover(name, name, labels(volume)));
+                handed.add(new MovedVolume(name, name, labels(volume)));
             }
         }
         return handed;

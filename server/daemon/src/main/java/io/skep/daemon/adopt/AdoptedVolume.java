@@ -1,7 +1,7 @@
 package io.skep.daemon.adopt;
 
 import io.skep.common.JsonView;
-import io.skep.common.adopt.VolumeHandover;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.volume.Volumes;
@@ -35,7 +35,7 @@ record AdoptedVolume(
      *
      * @param directory of Skep's volumes
      */
-    static Map<String, AdoptedVolume> plan(DockerSnapshot docker, List<VolumeHandover> handovers, Path directory)
+    static Map<String, AdoptedVolume> plan(DockerSnapshot docker, List<MovedVolume> handovers, Path directory)
             throws IOException {
         List<Path> bound = new ArrayList<>();
         for (JsonView container : docker.containers()) {
@@ -61,7 +61,7 @@ record AdoptedVolume(
             }
             String name = volume.text("Name");
             Map<String, String> labels = volume.texts("Labels");
-            for (VolumeHandover handover : handovers) {
+            for (MovedVolume handover : handovers) {
                 if (handover.source().equals(volume.text("Name"))) {
                     name = handover.target();
                     labels.putAll(handover.labels());

@@ -9,7 +9,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.VolumeHandover;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.engine.volume.Volumes;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
@@ -54,7 +54,7 @@ final class ComposeHostCheck {
         }
     }
 
-    void run(List<VolumeHandover> handovers, List<String> managedPlugins) throws IOException {
+    void run(List<MovedVolume> handovers, List<String> managedPlugins) throws IOException {
         Map<String, AdoptedVolume> planned = AdoptedVolume.plan(docker, handovers, dataRoot.resolve("engine/volumes"));
         long copiedBytes = 0;
         for (JsonView volume : docker.volumes()) {

@@ -1,5 +1,6 @@
 package io.skep.daemon.adopt;
 
+import io.skep.api.swarm.OfflineStackCheck;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.common.JsonView;
@@ -33,7 +34,12 @@ public final class ComposeHostSteps {
 
     public void run(String step, JsonView request) throws IOException, InterruptedException {
         switch (step) {
-            case "compose-check" -> adoption.check(AdoptionRequest.read(request));
+            case "compose-check" -> {
+                adoption.check(AdoptionRequest.read(request));
+                if (request.has("StackCheck")) {
+                    OfflineStackCheck.run(request.at("StackCheck")).forEach(report);
+                }
+            }
             case "compose-logins" -> output.accept(JsonText.compact(new HostLogins(_ -> {}).readAll()));
             case "compose-check-undo" -> adoption.requireUndoable();
             case "return-check" -> back.check(ReturnRequest.read(request));

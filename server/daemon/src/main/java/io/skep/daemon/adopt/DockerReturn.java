@@ -8,8 +8,8 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.certs.PrivateFiles;
 import io.skep.common.EngineException;
 import io.skep.common.JsonView;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.common.adopt.ReturnRequest;
-import io.skep.common.adopt.VolumeHandover;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeGeneration;
@@ -106,7 +106,7 @@ final class DockerReturn {
             }
         }
         Set<String> targets = new HashSet<>();
-        for (VolumeHandover handover : request.volumes()) {
+        for (MovedVolume handover : request.volumes()) {
             JsonView volume = skep.volume(handover.source());
             if (!volume.has("Name")
                     || ReplicaData.includes(toRecord(volume))
@@ -186,7 +186,7 @@ final class DockerReturn {
         EngineUnits.stopSkep();
         retired().takeClusterAndContainers();
         DockerSnapshot skep = snapshot();
-        for (VolumeHandover handover : request().volumes()) {
+        for (MovedVolume handover : request().volumes()) {
             JsonView volume = skep.volume(handover.source());
             if (ReturnedVolumes.moves(volume)) {
                 // The engine that exports the images would delete an unmarked volume of shipped files.
@@ -287,7 +287,7 @@ final class DockerReturn {
         ReturnedVolumes volumes = new ReturnedVolumes(docker, dataRoot().resolve("engine/volumes"), suffix(), report);
         volumes.removeEmptied();
         DockerSnapshot skep = snapshot();
-        for (VolumeHandover handover : request().volumes()) {
+        for (MovedVolume handover : request().volumes()) {
             volumes.handOver(skep.volume(handover.source()), handover);
         }
     }

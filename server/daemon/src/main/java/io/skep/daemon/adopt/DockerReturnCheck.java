@@ -8,8 +8,8 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.common.adopt.ReturnRequest;
-import io.skep.common.adopt.VolumeHandover;
 import io.skep.engine.volume.Volumes;
 import io.skep.http.DockerSnapshot;
 import io.skep.linux.SearchPath;
@@ -41,7 +41,7 @@ final class DockerReturnCheck {
     List<JsonView> replacedContainers() throws IOException {
         DockerSnapshot adopted = new DockerSnapshot(records.read(AdoptionRecords.SNAPSHOT));
         Set<String> volumes =
-                request.volumes().stream().map(VolumeHandover::target).collect(Collectors.toSet());
+                request.volumes().stream().map(MovedVolume::target).collect(Collectors.toSet());
         Set<String> names = skep.containers().stream().map(DockerSnapshot::name).collect(Collectors.toSet());
         return docker.containers().stream()
                 .filter(container -> adopted.container(container.text("ID")).has("Id")
@@ -65,7 +65,7 @@ final class DockerReturnCheck {
         checkContainers(findings);
         checkBinds(findings);
         long needed = imageBytes();
-        for (VolumeHandover handover : request.volumes()) {
+        for (MovedVolume handover : request.volumes()) {
             needed += checkVolume(handover, findings);
         }
         long free = Files.getFileStore(DataMove.existing(docker.root())).getUsableSpace();
@@ -123,7 +123,7 @@ final class DockerReturnCheck {
     }
 
     /** Returns the number of bytes that are copied. */
-    private long checkVolume(VolumeHandover handover, List<Finding> findings) throws IOException {
+    private long checkVolume(MovedVolume handover, List<Finding> findings) throws IOException {
         JsonView volume = skep.volume(handover.source());
         Path source = Path.of(volume.text("Mountpoint"));
         Path target = docker.volumeData(handover.target());

@@ -5,7 +5,7 @@ import static io.skep.apitypes.finding.AdoptionFindings.note;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.JsonView;
-import io.skep.common.adopt.VolumeHandover;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
@@ -69,7 +69,7 @@ final class ReturnedVolumes {
         }
     }
 
-    void handOver(JsonView volume, VolumeHandover handover) throws IOException, InterruptedException {
+    void handOver(JsonView volume, MovedVolume handover) throws IOException, InterruptedException {
         JsonView existing = docker.find("/volumes/" + ApiRequest.encode(handover.target()));
         Path source = Path.of(volume.text("Mountpoint"));
         if (DockerDataCopy.isLocal(existing)) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.JsonView;
-import io.skep.common.adopt.VolumeHandover;
+import io.skep.common.adopt.MovedVolume;
 import io.skep.http.DockerSnapshot;
 import io.skep.linux.AtomicFiles;
 import java.io.IOException;
@@ -43,7 +43,7 @@ class AdoptedVolumeTest {
                                         .map(path -> Map.of("Type", "bind", "Source", path.toString()))
                                         .toList())))));
         AdoptedVolume planned = AdoptedVolume.plan(
-                        snapshot, List.of(new VolumeHandover("photos", "album", Map.of())), skepVolumes)
+                        snapshot, List.of(new MovedVolume("photos", "album", Map.of())), skepVolumes)
                 .values()
                 .iterator()
                 .next();

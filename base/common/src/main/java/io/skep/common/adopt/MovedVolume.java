@@ -10,13 +10,13 @@ import java.util.Map;
  * @param target its name in the engine that gets it
  * @param labels its labels there
  */
-public record VolumeHandover(String source, String target, Map<String, String> labels) {
-    public VolumeHandover {
+public record MovedVolume(String source, String target, Map<String, String> labels) {
+    public MovedVolume {
         labels = Map.copyOf(labels);
     }
 
-    static VolumeHandover read(JsonView json) {
-        return new VolumeHandover(json.text("Source"), json.text("Target"), json.texts("Labels"));
+    static MovedVolume read(JsonView json) {
+        return new MovedVolume(json.text("Source"), json.text("Target"), json.texts("Labels"));
     }
 
     Map<String, Object> json() {

@@ -1,9 +1,6 @@
 package io.skep.provision.adopt;
 
-import io.skep.apitypes.volume.VolumeDetails;
-import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
-import io.skep.http.ApiClient;
 import io.skep.provision.adopt.ComposeJournal.Phase;
 import io.skep.provision.apply.HostTasks;
 import io.skep.provision.apply.ManagerApi;
@@ -98,7 +95,6 @@ final class AdoptionRollback {
                 removeWorkloads(journal);
                 return "";
             });
-            releaseVolumes(ticket);
         }
         host.forget();
         if (restarts) {
@@ -114,18 +110,6 @@ final class AdoptionRollback {
     private void removeWorkloads(ComposeJournal journal) throws IOException {
         for (WorkloadAdopter adopter : adopters.reversed()) {
             adopter.remove(admission.managerFor(journal.ticket()).api(), journal.docker(), journal.saved(adopter));
-        }
-    }
-
-    /** A volume that some service still uses stays pinned, or that service would start on an empty one. */
-    private void releaseVolumes(NodeAdmission.Ticket ticket) throws IOException {
-        ApiClient manager = admission.managerFor(ticket).api();
-        for (VolumeDetails volume : manager.call(VolumeRoutes.LIST.at()).volumes()) {
-            if (volume.kind() == VolumeDetails.Kind.PINNED
-                    && volume.services().isEmpty()
-                    && ticket.isFor(volume.ownerId(), volume.node())) {
-                manager.call(VolumeRoutes.RELEASE.at(volume.name()));
-            }
         }
     }
 

@@ -201,9 +201,7 @@ public final class ComposeHostsAdoption {
         ComposeJournal journal = host.journal();
         progress.status(host.name(), "replacing Docker");
         step(host, "compose-switch", request);
-        if (journal.phase() == Phase.CHECKING) {
-            return;
-        }
+
         progress.status(host.name(), journal.ticket().joins() ? "joining the cluster" : "creating the cluster");
         ApiClient engine = host.skep().api();
         ApiClient manager = admission.enter(engine, journal.ticket());

@@ -5,13 +5,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * A host of a {@link DebianLab}: a disposable root file system with systemd, sshd, sudo and containerd, but no Java.
  *
  * <p>The lab's key logs in as {@code root} and as {@code pi}, who may use sudo without a password. apt has no sources,
  * so it installs only local files. {@code SKEP_TRAIN=no} is set everywhere, so an installation builds no AOT cache.
- * {@code /var/lib/skep}, {@code /var/lib/docker}, {@code /etc/skep} and {@code /etc/docker} are mount points.
+ * {@code /var/lib/skep}, {@code /var/lib/docker}, {@code /etc/skep} and {@code /etc/docker} are mount points; see
+ * {@link DebianLab#useDisks} for the exception.
  */
 public final class DebianHost {
     private static final Path BOOT = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data/boot");
@@ -46,12 +48,7 @@ public final class DebianHost {
                         directory().toString(),
                         cgroup,
                         withDocker ? "docker" : "");
-        Await.until(
-                "systemd has started on " + name(),
-                Duration.ofMinutes(2),
-                () -> Files.exists(directory().resolve("systemd.pid"))
-                        && shell("systemctl start multi-user.target").status() == 0,
-                () -> Shell.run("cat", host.log().toString()).out());
+        awaitSystemd();
         Shell.run(
                         "cp",
                         "-r",
@@ -83,6 +80,36 @@ public final class DebianHost {
         }
     }
 
+    private void awaitSystemd() {
+        Await.until(
+                "systemd has started on " + name(),
+                Duration.ofMinutes(2),
+                () -> Files.exists(directory().resolve("systemd.pid"))
+                        && shell("systemctl start multi-user.target").status() == 0,
+                () -> Shell.run("cat", host.log().toString()).out());
+    }
+
+    /** Cuts the power of a host with a disk, which loses its unsynced writes, and boots it again. */
+    public void losePower() {
+        lab.network().losePower(List.of(host));
+        Shell.run("rm", directory().resolve("systemd.pid").toString()).expect();
+        host.restartWithoutWaiting();
+        awaitSystemd();
+    }
+
+    /** Shuts a rebootable host down, and waits for its next boot. */
+    public void reboot() {
+        String boots = shell("cat boots").expect();
+        // The shutdown may end this shell.
+        shell("systemctl start --no-block --job-mode=replace-irreversibly reboot.target");
+        Await.untilMatches(
+                name() + " has rebooted",
+                Duration.ofMinutes(3),
+                () -> shell("cat boots"),
+                now -> now.status() == 0 && !now.expect().equals(boots));
+        awaitSystemd();
+    }
+
     /** Returns the host name, which the lab's ssh also resolves. */
     public String name() {
         return host.name();
@@ -104,20 +131,30 @@ public final class DebianHost {
 
     /** Runs lines of bash as root on the host, in {@link #directory}, up to the first that fails. */
     public Shell.Result shell(String lines) {
+        return Shell.run(Duration.ofMinutes(5), lab.network().environment(), enter("", lines));
+    }
+
+    /**
+     * Runs lines of bash as {@code pi} in that user's home, without ssh or a terminal; see {@link DebianLab#follow}.
+     */
+    public Shell.Result followAsUser(String lines, Predicate<String> kill) {
+        String user = "setpriv --reuid pi --regid pi --init-groups env -C /home/pi HOME=/home/pi USER=pi"
+                + " PATH=/home/pi/.local/bin:/usr/bin";
+        return lab.follow(enter(user, lines), lab.network().environment(), kill);
+    }
+
+    private List<String> enter(String wrapper, String lines) {
         String enter = "exec nsenter --all --target \"$(cat $0/systemd.pid)\""
-                + " env -i -C $0 PATH=/usr/sbin:/usr/bin SKEP_TRAIN=no bash -ec \"$1\"";
-        return Shell.run(
-                Duration.ofMinutes(5),
-                lab.network().environment(),
-                List.of(
-                        lab.network().tool(),
-                        "exec",
-                        String.valueOf(host.number()),
-                        "sh",
-                        "-c",
-                        enter,
-                        directory().toString(),
-                        lines));
+                + " env -i -C $0 PATH=/usr/sbin:/usr/bin SKEP_TRAIN=no " + wrapper + " bash -ec \"$1\"";
+        return List.of(
+                lab.network().tool(),
+                "exec",
+                String.valueOf(host.number()),
+                "sh",
+                "-c",
+                enter,
+                directory().toString(),
+                lines);
     }
 
     /** Runs the docker CLI of this machine against the host, over ssh as {@code pi}. */

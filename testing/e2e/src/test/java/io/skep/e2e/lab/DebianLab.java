@@ -33,6 +33,7 @@ public final class DebianLab implements AutoCloseable {
     private final List<DebianHost> hosts = new ArrayList<>();
     private final LabLogs.Source diagnostics = LabLogs.register(this::journals);
     private boolean rebootable;
+    private String[] hostOptions = {};
 
     /** Creates a lab without hosts; the parameter is that of {@link Lab#Lab(String)}. */
     public DebianLab(String prefix) throws IOException {
@@ -93,6 +94,15 @@ public final class DebianLab implements AutoCloseable {
         rebootable = true;
     }
 
+    /**
+     * Gives each host that is added from now on one disk for all its files. It can reboot and lose power, and a rename
+     * works within {@code /var/lib}.
+     */
+    public void useDisks(String size) {
+        allowReboots();
+        hostOptions = new String[] {"--disk", size};
+    }
+
     /** Boots hosts without Docker, in parallel. */
     public List<DebianHost> addBare(int... numbers) {
         return add(false, numbers);
@@ -105,7 +115,7 @@ public final class DebianLab implements AutoCloseable {
 
     private List<DebianHost> add(boolean withDocker, int... numbers) {
         List<DebianHost> added = Arrays.stream(numbers)
-                .mapToObj(number -> new DebianHost(this, network.add(number)))
+                .mapToObj(number -> new DebianHost(this, network.add(number, hostOptions)))
                 .toList();
         if (rebootable) {
             added.forEach(DebianHost::allowReboots);
@@ -168,14 +178,20 @@ public final class DebianLab implements AutoCloseable {
      * their child processes at the first line that the predicate accepts.
      */
     public Shell.Result follow(String lines, Predicate<String> kill) {
-        List<String> command = List.of("timeout", TIMEOUT.toSeconds() + "s", "bash", "-ec", lines);
+        return follow(List.of("bash", "-ec", lines), environment(), kill);
+    }
+
+    /** Follows a shell whose last argument is its script. */
+    Shell.Result follow(List<String> shell, Map<String, String> environment, Predicate<String> kill) {
+        List<String> command = new ArrayList<>(List.of("timeout", TIMEOUT.toSeconds() + "s"));
+        command.addAll(shell);
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(laptop.toFile())
                 .redirectInput(new File("/dev/null"))
                 .redirectErrorStream(true);
-        builder.environment().putAll(environment());
+        builder.environment().putAll(environment);
         StringBuilder output = new StringBuilder();
-        print("$ " + lines);
+        print("$ " + shell.getLast());
         try {
             Process process = builder.start();
             try (BufferedReader reader = process.inputReader(StandardCharsets.UTF_8)) {

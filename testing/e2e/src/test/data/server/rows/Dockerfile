@@ -1,0 +1,7 @@
+FROM base:1
+COPY . /
+ARG VERSION
+RUN echo $VERSION >/version
+EXPOSE 80
+VOLUME /data
+CMD ["/serve"]

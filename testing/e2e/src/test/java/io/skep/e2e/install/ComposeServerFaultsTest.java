@@ -1,0 +1,199 @@
+package io.skep.e2e.install;
+
+import static io.skep.e2e.install.ComposeServer.ADOPT;
+import static io.skep.e2e.install.ComposeServer.LEAVE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.DebianHost;
+import io.skep.e2e.lab.DebianLab;
+import io.skep.e2e.lab.FailureDiagnostics;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Adopts servers with Compose projects and returns them, through kills and power cuts. Run by bin/cluster-faults. */
+@Tag("privileged")
+@Tag("slow")
+@EnabledIfSystemProperty(
+        named = "skep.cluster.faults",
+        matches = "true",
+        disabledReason = "bin/test --long cluster-faults runs it")
+@ExtendWith(FailureDiagnostics.class)
+final class ComposeServerFaultsTest {
+    private static final String UNDO = ADOPT + " --undo";
+    private static final String DOCKER_HAS_LIBRARY = "test -e /var/lib/docker/volumes/library/_data/video";
+
+    @Test
+    void keepsEveryRowThroughAGrowingCluster() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvj")) {
+            server.startAllApps("28");
+            server.installClient();
+            AdoptionCost cost = AdoptionCost.measure(server);
+            server.host.reboot();
+            server.assertOnSkep();
+
+            DebianHost second = server.addHosts(2, 3).getFirst();
+            server.type("skep cluster add --yes srvj2 --role manager; skep cluster add --yes srvj3 --role witness");
+            server.type("skep volume move ledger_db --to srvj2");
+            server.assertOnSkep();
+            assertThat(second.dockerAsRoot("ps").expect()).contains("ledger_db");
+
+            server.type("""
+                    cd apps/ledger
+                    sed -i s/built/rebuilt/ Dockerfile
+                    echo GREETING=updated >.env
+                    skep compose up --build --wait""");
+            server.app("ledger").expectAbout("rebuilt updated");
+            server.assertOnSkep();
+
+            leave(server);
+            server.host.reboot();
+            server.assertOnDocker();
+            cost.assertWithinTargets();
+        }
+    }
+
+    @Test
+    void returnsToDocker20() throws IOException {
+        adoptAndLeave("srvo", "20");
+    }
+
+    @Test
+    void returnsToTheImageStoreOfContainerd() throws IOException {
+        adoptAndLeave("srvc", "28-containerd");
+    }
+
+    private static void adoptAndLeave(String prefix, String docker) throws IOException {
+        try (ComposeServer server = new ComposeServer(prefix)) {
+            server.startAllApps(docker);
+            server.installClient();
+            AdoptionCost cost = AdoptionCost.measure(server);
+            leave(server);
+            cost.assertWithinTargets();
+        }
+    }
+
+    @Test
+    void resumesAfterAKillAtEachStep() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvk")) {
+            server.startLightApps("28");
+            server.installClient();
+            String containers = server.containers();
+            killAtEach(
+                    server,
+                    ADOPT,
+                    "installing Skep",
+                    "copying settings and images",
+                    "configuring Skep",
+                    "recording which apps respond");
+            assertThat(server.containers()).isEqualTo(containers);
+            killAtEach(
+                    server,
+                    ADOPT,
+                    "replacing Docker",
+                    "creating the cluster",
+                    "creating the networks",
+                    "starting the apps",
+                    "waiting for the apps",
+                    "adding it to",
+                    "completing the setup");
+            server.type(ADOPT);
+            server.assertOnSkep();
+
+            killAtEach(
+                    server,
+                    LEAVE,
+                    "fetching its images",
+                    "stopping",
+                    "switching to Docker",
+                    "creating its containers",
+                    "starting",
+                    "cleaning up");
+            leave(server);
+        }
+    }
+
+    @Test
+    void resumesAfterPowerCuts() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvp")) {
+            server.startLightApps("20");
+            server.installClient();
+            server.cutPowerAt(": copying settings and images", "true", ADOPT);
+            server.assertOnDocker();
+            server.cutPowerAt(": replacing Docker", "! " + DOCKER_HAS_LIBRARY, ADOPT);
+            server.cutPowerAt(": starting the apps", "docker ps | grep _web", ADOPT);
+            server.type(ADOPT);
+            server.host.losePower();
+            server.assertOnSkep();
+
+            server.cutPowerAt(": switching to Docker", DOCKER_HAS_LIBRARY, LEAVE);
+            server.cutPowerAt(": starting", "true", LEAVE);
+            server.type(LEAVE);
+            server.host.losePower();
+            server.assertOnDocker();
+            server.assertComposeOwnsTheProjects();
+        }
+    }
+
+    @Test
+    void undoesAnInterruptedOrFailedAdoption() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvu")) {
+            server.startLightApps("28");
+            server.installClient();
+            // This app listens only while dockerd runs.
+            server.type("""
+                    docker run -d --name fussy --restart always --init -p 8008:80 -v /run:/host:ro \\
+                      rows:1 sh -c 'if [ -e /host/docker.pid ]; then exec /serve; fi; exec sleep 9999'""");
+            String containers = server.type("docker ps -q | sort");
+
+            assertThat(server.typeFailing(ADOPT + " --timeout 45s")).contains("fussy: ", "failed and was undone");
+            server.assertOnDocker();
+            assertThat(server.type("docker ps -q | sort")).isEqualTo(containers);
+
+            server.cutPowerAt(": replacing Docker", "! " + DOCKER_HAS_LIBRARY, ADOPT);
+            server.cutPowerAt(": returning to Docker", DOCKER_HAS_LIBRARY, UNDO);
+            server.type(UNDO);
+            server.assertOnDocker();
+            assertThat(server.type("docker ps -q | sort")).isEqualTo(containers);
+        }
+    }
+
+    @Test
+    void joinsAnExistingClusterOverSsh() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvr")) {
+            server.startLightApps("28");
+            DebianHost manager = server.lab.addBare(2).getFirst();
+            server.lab.follow("""
+                    skep cluster init pi@srvr2
+                    skep cluster apply --package %1$s
+                    skep cluster adopt --yes --package %1$s pi@srvr1""".formatted(DebianLab.packages()), _ -> false).expect();
+            server.assertOnSkep();
+            assertThat(nodes(manager)).containsExactly("srvr1", "srvr2");
+
+            server.lab.follow(LEAVE + " srvr1", _ -> false).expect();
+            server.assertOnDocker();
+            server.assertComposeOwnsTheProjects();
+            assertThat(nodes(manager)).containsExactly("srvr2");
+            assertThat(manager.dockerAsRoot("service", "ls", "-q").lines()).isEmpty();
+        }
+    }
+
+    private static List<String> nodes(DebianHost manager) {
+        return manager.dockerAsRoot("node", "ls", "--format", "{{.Hostname}}").lines();
+    }
+
+    private static void killAtEach(ComposeServer server, String command, String... steps) {
+        for (String step : steps) {
+            server.killAt(": " + step, command);
+        }
+    }
+
+    private static void leave(ComposeServer server) {
+        server.type(LEAVE);
+        server.assertOnDocker();
+        server.assertComposeOwnsTheProjects();
+    }
+}

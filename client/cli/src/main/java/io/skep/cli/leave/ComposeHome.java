@@ -62,19 +62,18 @@ public record ComposeHome(String project, String directory, List<String> files, 
         if (!redirected.isEmpty()) {
             return new ComposeHome(project, directory, List.of(directory + "/" + redirected), List.of(), shared);
         }
-        if (directory.equals(formerDirectory)
-                && !files.isEmpty()
-                && host.missing(files).isEmpty()) {
-            return new ComposeHome(project, directory, files, paths(former, "environment_file", directory), shared);
+        List<String> standard = standardFiles(host.list(directory)).stream()
+                .map(name -> directory + "/" + name)
+                .toList();
+        if (!directory.equals(formerDirectory) || !host.missing(files).isEmpty()) {
+            return new ComposeHome(project, directory, standard, List.of(), shared);
         }
+        // A project with the standard files may have got an override file since.
+        boolean named = !standard.containsAll(files)
+                || cluster.servicesOf(stack).stream()
+                        .anyMatch(service -> service.has("Spec", "Labels", SkepLabel.PROJECT_FILES.key()));
         return new ComposeHome(
-                project,
-                directory,
-                standardFiles(host.list(directory)).stream()
-                        .map(name -> directory + "/" + name)
-                        .toList(),
-                List.of(),
-                shared);
+                project, directory, named ? files : standard, paths(former, "environment_file", directory), shared);
     }
 
     private static List<String> paths(JsonView container, String label, String directory) {

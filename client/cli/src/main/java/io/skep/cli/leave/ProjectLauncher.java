@@ -185,6 +185,17 @@ final class ProjectLauncher {
                         .equals(engine.get("/images/" + service.tag() + "/json").text("Id"))) {
             return "service " + service.key() + " would not run " + service.tag();
         }
+        // A rotation changes a secret without its file.
+        for (JsonView mount : container.list("Mounts")) {
+            String staged = service.files().get(MountLabels.normalized(mount.text("Destination")));
+            if (staged != null
+                    && !compose.host()
+                            .call("differs", home, Map.of("SOURCE", mount.text("Source"), "NAME", staged))
+                            .isEmpty()) {
+                return mount.text("Source") + " differs from what service " + service.key() + " had at "
+                        + mount.text("Destination");
+            }
+        }
         for (Map.Entry<String, String> data : service.data().entrySet()) {
             String field = data.getValue().startsWith("/") ? "Source" : "Name";
             if (container.list("Mounts").stream()

@@ -29,6 +29,7 @@ public record ReturnedProject(
      * @param imageId its image in Skep
      * @param data the volumes and writable host paths that its container must have, by target
      * @param anonymous the targets whose volumes have no name in the owner's files
+     * @param files the staged copies of its secrets and configs, by target
      */
     public record Service(
             String id,
@@ -37,7 +38,8 @@ public record ReturnedProject(
             String tag,
             String imageId,
             Map<String, String> data,
-            List<String> anonymous) {}
+            List<String> anonymous,
+            Map<String, String> files) {}
 
     ReturnedProject withWrittenFile() {
         return new ReturnedProject(stack, home, false, file, document, entries, exported, services);

@@ -289,7 +289,8 @@ final class StackReturn {
                     Objects.requireNonNull(tags.get(key)),
                     imageId,
                     own.data(),
-                    own.anonymous()));
+                    own.anonymous(),
+                    own.copies()));
         }
         exports.putAll(mounts.exports());
         Map<String, Object> keys = new LinkedHashMap<>(convert(gathered, mounts).document());

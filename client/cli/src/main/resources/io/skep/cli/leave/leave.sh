@@ -128,6 +128,8 @@ stage_copy() {
   [ -e "$STAGING/$NAME" ] || cp -a "$SOURCE" "$STAGING/$NAME"
 }
 
+differs() { cmp -s "$SOURCE" "$STAGING/$NAME" || echo yes; }
+
 flush() { sync --file-system "$STAGING"; }
 
 place() {
@@ -143,18 +145,18 @@ place() {
 # Makes a bare docker compose command in DIRECTORY use the file NAME.
 redirect() {
   lock
-  file=$DIRECTORY/.env
+  variables=$DIRECTORY/.env
   [ "$(redirection)" != "$NAME" ] || return 0
   # Other projects may share the target of a link, so the link is replaced.
-  if [ -e "$file" ]; then
-    cp -pL "$file" "$STAGING/.env"
+  if [ -e "$variables" ]; then
+    cp -pL "$variables" "$STAGING/.env"
   else
     : >"$STAGING/.env"
     chown "$(owner)" "$STAGING/.env"
   fi
   printf '\n%s\nCOMPOSE_FILE=%s\nCOMPOSE_PROJECT_NAME=%s\n' "$marker" "$NAME" "$PROJECT" >>"$STAGING/.env"
   sync "$STAGING/.env"
-  mv -T "$STAGING/.env" "$file"
+  mv -T "$STAGING/.env" "$variables"
   sync "$DIRECTORY"
 }
 

@@ -128,7 +128,8 @@ public record DeployedComparison(List<String> differences, Map<String, String> i
 
     private static Optional<String> describe(StackPlan.ServiceStep step) {
         if (step.id().isEmpty()) {
-            return Optional.of("service " + step.name() + " is not deployed");
+            // The owner has never started it.
+            return Optional.empty();
         }
         List<String> fields = step.change().fields().stream()
                 .map(StackChange.Field::path)

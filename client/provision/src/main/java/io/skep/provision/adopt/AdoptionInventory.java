@@ -69,6 +69,7 @@ public final class AdoptionInventory {
                 throw new IOException(host.name() + " is named twice");
             }
             connector.alias(host.target(), entry.target());
+            host.listAs(entry);
             entries.put(host, entry);
         }
         List<InventoryHost> all = Stream.concat(entries.values().stream(), listed.stream())

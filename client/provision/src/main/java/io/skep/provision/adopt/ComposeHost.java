@@ -12,6 +12,7 @@ import io.skep.provision.host.LinuxHost;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SkepPackage;
 import io.skep.provision.host.SwarmFacts;
+import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.inventory.InventoryHost.EngineKind;
 import io.skep.provision.ssh.RootShell;
 import io.skep.provision.ssh.SshProcess;
@@ -46,12 +47,14 @@ public final class ComposeHost implements AutoCloseable {
     private final boolean local;
     private final SkepHost skep;
     private final LinuxHost docker;
+    private String name;
     private ComposeJournal journal = ComposeJournal.NONE;
     private AdoptionStage stage = AdoptionStage.NONE;
     private @Nullable AdoptionLock lock;
 
     private ComposeHost(SshTarget target, boolean local, SkepHost skep, LinuxHost docker) {
         this.target = target;
+        this.name = target.address();
         this.local = local;
         this.skep = skep;
         this.docker = docker;
@@ -94,7 +97,12 @@ public final class ComposeHost implements AutoCloseable {
     }
 
     public String name() {
-        return target.address();
+        return name;
+    }
+
+    /** Gives the host the name that {@code apply} uses in its messages. */
+    void listAs(InventoryHost entry) {
+        name = entry.name();
     }
 
     /** Returns whether {@code skep cluster leave} was interrupted on the host. */

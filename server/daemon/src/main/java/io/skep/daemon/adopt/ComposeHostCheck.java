@@ -71,11 +71,17 @@ final class ComposeHostCheck {
                     "volumes move from " + docker.root() + "/volumes to " + dataRoot.resolve("engine/volumes")
                             + "; change any backup job that reads the old path"));
         }
-        if (dataRoot.startsWith(DataMove.existing(Path.of(docker.root())))) {
+        Path root = DataMove.existing(Path.of(docker.root()));
+        List<String> inside = Stream.concat(
+                        Stream.of(dataRoot.toString()),
+                        planned.values().stream().map(volume -> volume.options().getOrDefault("device", "")))
+                .filter(path -> Path.of(path).startsWith(root))
+                .toList();
+        if (!inside.isEmpty()) {
             report.accept(warning(
                     FindingCode.ADOPTION_HOST_DIFFERS,
-                    "Skep's data-root is " + dataRoot + ", on Docker's file system; never delete " + docker.root()
-                            + ", and do not purge Docker's package, which may delete it"));
+                    "never delete " + root + " or purge Docker's package, which may delete it: Skep will have data in "
+                            + String.join(", ", inside)));
         }
         for (JsonView container : docker.containers()) {
             checkContainer(container);

@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -19,13 +21,21 @@ import java.util.stream.Stream;
  * <p>Across file systems, the data is copied to a temporary name. Renaming the source then commits the move.
  */
 record DataMove(Path source, Path target) {
-    /** Returns whether a rename is possible between two paths, which need not exist yet. */
+    /** Returns whether a rename is possible between two paths, which need not exist yet, once Docker has stopped. */
     static boolean canRename(Path one, Path other) throws IOException {
         Path first = existing(one);
         Path second = existing(other);
+        List<HostMounts.MountInfo> mounts = new ArrayList<>(HostMounts.all());
+        if (DockerFiles.isSelfMounted()) {
+            mounts.removeIf(mount -> Files.exists(mount.target().resolve("volumes/metadata.db")));
+        }
         // Bind mounts share a device, and Btrfs subvolumes share a mount.
-        return HostMounts.containing(first).equals(HostMounts.containing(second))
-                && Files.getAttribute(first, "unix:dev").equals(Files.getAttribute(second, "unix:dev"));
+        return HostMounts.containing(mounts, first).equals(HostMounts.containing(mounts, second))
+                && device(first).equals(device(second));
+    }
+
+    private static Object device(Path path) throws IOException {
+        return Files.getAttribute(path, "unix:dev");
     }
 
     /** Returns the real path of a file, or of its nearest ancestor that exists. */
@@ -75,8 +85,10 @@ record DataMove(Path source, Path target) {
             throw new IOException("failed to move " + source + ": " + target + " has other data; move that away");
         }
         Files.createDirectories(parent(target));
+        Object device = device(parent(target));
         // After a power cut, the data must not be in a directory that has no name.
-        for (Path above = parent(target).toRealPath(); above.getParent() != null && canRename(above, target); ) {
+        for (Path above = parent(target).toRealPath();
+                above.getParent() != null && device(above).equals(device); ) {
             DiskSync.directory(above);
             above = parent(above);
         }

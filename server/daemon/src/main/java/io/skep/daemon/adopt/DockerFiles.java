@@ -47,6 +47,13 @@ record DockerFiles(Path root) {
                         .orElse(DockerDataRoot.DEFAULT));
     }
 
+    /**
+     * Where mounts are not shared, as in LXC, a running Docker mounts its root onto itself, which no rename can cross.
+     */
+    static boolean isSelfMounted() {
+        return Files.exists(Path.of("/run/docker/unmount-on-shutdown"));
+    }
+
     Path volumeData(String name) {
         return root.resolve("volumes", name, "_data");
     }

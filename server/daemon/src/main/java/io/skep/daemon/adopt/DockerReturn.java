@@ -286,9 +286,21 @@ final class DockerReturn {
     private void moveVolumes() throws IOException, InterruptedException {
         ReturnedVolumes volumes = new ReturnedVolumes(docker, dataRoot().resolve("engine/volumes"), suffix(), report);
         volumes.removeEmptied();
+        List<DataMove> moves = new ArrayList<>();
         DockerSnapshot skep = snapshot();
         for (MovedVolume handover : request().volumes()) {
-            volumes.handOver(skep.volume(handover.source()), handover);
+            volumes.create(skep.volume(handover.source()), handover).ifPresent(moves::add);
+        }
+        boolean restartsDocker =
+                DockerFiles.isSelfMounted() && docker.list("/containers/json").isEmpty();
+        if (restartsDocker) {
+            EngineUnits.stopDocker();
+        }
+        for (DataMove move : moves) {
+            move.run();
+        }
+        if (restartsDocker) {
+            EngineUnits.startDocker();
         }
     }
 

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -69,7 +70,8 @@ final class ReturnedVolumes {
         }
     }
 
-    void handOver(JsonView volume, MovedVolume handover) throws IOException, InterruptedException {
+    /** Creates a volume in Docker, and returns the move of its data if that is pending. */
+    Optional<DataMove> create(JsonView volume, MovedVolume handover) throws IOException {
         JsonView existing = docker.find("/volumes/" + ApiRequest.encode(handover.target()));
         Path source = Path.of(volume.text("Mountpoint"));
         if (DockerDataCopy.isLocal(existing)) {
@@ -78,7 +80,7 @@ final class ReturnedVolumes {
                 move.settle();
             }
             if (moves(volume) ? !move.isPending() : isInPlace(volume, move.target())) {
-                return;
+                return Optional.empty();
             }
             setAside(existing);
             removeIfEmpty(existing);
@@ -95,9 +97,9 @@ final class ReturnedVolumes {
             throw new IOException("Docker has a volume " + handover.target()
                     + " with other driver options; remove it with" + " the docker CLI, and run the command again");
         }
-        if (moves(volume)) {
-            new DataMove(source, Path.of(created.text("Mountpoint"))).run();
-        }
+        return moves(volume)
+                ? Optional.of(new DataMove(source, Path.of(created.text("Mountpoint"))))
+                : Optional.empty();
     }
 
     private void setAside(JsonView volume) throws IOException {

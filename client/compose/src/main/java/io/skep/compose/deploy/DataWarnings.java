@@ -40,8 +40,8 @@ final class DataWarnings {
                     continue;
                 }
                 String problem = "external volume " + name + " not found on the Skep nodes that respond";
-                String fix = "; check its name, copy its data with \"skep volume import " + name
-                        + " DIRECTORY\", or create it with \"skep volume create " + name + "\"";
+                String fix = "; check its name, start the node that has it, copy its data with \"skep volume import "
+                        + name + " DIRECTORY\", or create it with \"skep volume create " + name + "\"";
                 ComposeNode origin = service.origin().get("volumes");
                 if (required) {
                     diagnostics.error(origin, problem + fix);

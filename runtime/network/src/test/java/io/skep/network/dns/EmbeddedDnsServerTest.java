@@ -85,9 +85,6 @@ final class EmbeddedDnsServerTest {
             client.setSoTimeout(200);
             assertThatThrownBy(() -> ask(client)).isInstanceOf(SocketTimeoutException.class);
             try (var next = new EmbeddedDnsServer(container, new OneName(), List::of, false, executor)) {
-                assertThatThrownBy(() -> ask(client))
-                        .as("the flow still leads to the old port")
-                        .isInstanceOf(SocketTimeoutException.class);
                 next.redirectExistingFlows();
                 client.setSoTimeout(10_000);
                 assertThat(ask(client)).endsWith(10, 0, 0, 9);

@@ -49,7 +49,7 @@ public final class NewVolumeCheck {
     static void addToNode(Router router, DockerEngineVolumes docker) {
         router.add(LocalVolumeCalls.IN_DOCKER, call -> {
             Map<String, String> directories = new TreeMap<>();
-            for (String name : call.body().names()) {
+            for (String name : call.bodyFromNode().names()) {
                 docker.find(name).ifPresent(directory -> directories.put(name, directory.toString()));
             }
             return new DockerVolumeDirectories(directories);

@@ -47,7 +47,8 @@ final class ReplacedDockerTest {
                 volumes: {db: {}, media: {external: true}}
                 """);
         String copy = "skep volume import notes_db /var/lib/docker/volumes/notes_db/_data --node rdk1";
-        assertThat(host.shell("skep stack deploy --resolve-image never").expectFailure())
+        assertThat(host.shell("skep stack deploy --detach --resolve-image never")
+                        .expectFailure())
                 .contains(copy);
         assertThat(host.shell(copy + "; skep stack diff --resolve-image never 2>&1")
                         .out())

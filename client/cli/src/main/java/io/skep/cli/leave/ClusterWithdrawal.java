@@ -3,6 +3,8 @@ package io.skep.cli.leave;
 import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.apitypes.volume.RemovedData;
+import io.skep.apitypes.volume.StackDataRoutes;
+import io.skep.apitypes.volume.UsedData;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.service.ServiceOrder;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -116,6 +119,22 @@ record ClusterWithdrawal(StackApi manager, InstantSource clock, ProvisionProgres
         manager.deleteIfExists("/nodes/" + nodeId + "?force=true");
         if (withData) {
             removeVolumes(volume -> volume.ownerId().equals(nodeId));
+            forgetPaths(nodeId);
+        }
+    }
+
+    private void forgetPaths(String nodeId) throws IOException {
+        Map<String, List<UsedData.Mount>> paths = manager.call(StackDataRoutes.LIST.at()).mounts().stream()
+                .filter(use -> use.type() == UsedData.Type.BIND)
+                .collect(Collectors.groupingBy(UsedData.Mount::source));
+        for (Map.Entry<String, List<UsedData.Mount>> path : paths.entrySet()) {
+            if (path.getValue().stream().allMatch(use -> use.nodeId().equals(nodeId) && !use.inUse())) {
+                try {
+                    manager.call(StackDataRoutes.FORGET.at().withQuery(new RemovedData.PathQuery(path.getKey(), "")));
+                } catch (ApiStatusException e) {
+                    progress.note("warning: the cluster still remembers " + path.getKey() + ": " + e.getMessage());
+                }
+            }
         }
     }
 

@@ -218,7 +218,9 @@ final class StackReturn {
             bytes += size;
             findings.note("the directory " + home.directory() + "/" + export.getValue() + " replaces volume "
                     + export.getKey() + "; its " + ByteSizes.format(size) + " are copied while the stack is down");
-            differences.add("the current data of a relative path is in volume " + export.getKey());
+            if (differences.isEmpty()) {
+                differences.add("the data of a relative path is in volume " + export.getKey());
+            }
         }
         if (bytes > 0 && bytes > Long.parseLong(host.call("free_bytes", home, Map.of()))) {
             findings.block(home.directory() + " needs " + ByteSizes.format(bytes) + " of free space");

@@ -195,7 +195,7 @@ public final class DataFindings {
         uses.stream()
                 .filter(use -> volume == null || !use.getPinned())
                 .forEach(use -> nodes.add(DataRecords.nodeName(state, use)));
-        if (nodes.isEmpty()) {
+        if (nodes.isEmpty() || uses.stream().anyMatch(this::runsUnderCompose)) {
             return;
         }
         DataUse last = uses.isEmpty() ? null : uses.getLast();
@@ -216,6 +216,12 @@ public final class DataFindings {
                                 "to keep it, deploy a service that mounts it, or copy it to this computer",
                                 "skep volume export " + source + " DIRECTORY"),
                 remove(source, byNode ? " --node NODE" : ""));
+    }
+
+    /** A stack that has left the cluster still uses its data. */
+    private boolean runsUnderCompose(DataUse use) {
+        Node node = state.nodes().get(use.getNodeId());
+        return node != null && node.getDescription().getComposeProjectsList().contains(use.getStack());
     }
 
     private static String names(Set<String> nodes) {

@@ -46,6 +46,9 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
     private final Supplier<Containers> containers;
     private final Map<String, AttachmentState> byTask = new ConcurrentHashMap<>();
 
+    /** The ends of the attach calls that are under way, by container. */
+    private final Map<String, CompletableFuture<Void>> requests = new ConcurrentHashMap<>();
+
     private volatile @Nullable NetworkAttacher attacher;
 
     ContainerAttachments(Supplier<Containers> containers) {
@@ -104,6 +107,8 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
             }
         }
         String taskId = "";
+        CompletableFuture<Void> request = new CompletableFuture<>();
+        requests.put(container, request);
         try {
             taskId = current.attach(wanted.build(), container);
             stateOf(taskId).requested = true;
@@ -135,12 +140,15 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
             Thread.currentThread().interrupt();
             release(taskId);
             throw new EngineException(EngineException.Kind.UNAVAILABLE, "the engine is stopping", e);
+        } finally {
+            requests.remove(container, request);
+            request.complete(null);
         }
     }
 
     /**
-     * Releases an attachment whose container exited while no agent was running. It may be starting again, and waiting
-     * for the same address.
+     * Releases an attachment whose container exited while no agent was running, or whose request has timed out. The
+     * container's next start may need its address.
      */
     private void releaseIfOrphaned(Task task) {
         String container = task.getSpec().getAttachment().getContainerId();
@@ -216,8 +224,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
 
         @Override
         public TaskOperation start() {
-            // The attachment of a name lookup has no container. If its release failed, it is cleaned up as an orphan.
-            resumed = task.getSpec().getAttachment().getContainerId().equals(NO_CONTAINER);
+            resumed = false;
             stateOf(task.getId()).assigned.complete(task);
             return TaskOperation.done();
         }
@@ -226,9 +233,15 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
         public TaskOperation await() {
             AttachmentState held = stateOf(task.getId());
             held.assigned.complete(task);
-            if (resumed) {
-                Thread.ofVirtual().name("place-" + task.getId()).start(() -> releaseIfOrphaned(task));
-            }
+            // The response to a request may come after its task, or never.
+            CompletableFuture<Void> request =
+                    resumed ? null : requests.get(task.getSpec().getAttachment().getContainerId());
+            Thread.ofVirtual().name("place-" + task.getId()).start(() -> {
+                if (request != null) {
+                    request.join();
+                }
+                releaseIfOrphaned(task);
+            });
             CompletableFuture<Void> ended = held.released.copy();
             return TaskOperation.of(ended, () -> ended.completeExceptionally(TaskFailure.temporary("cancelled")));
         }

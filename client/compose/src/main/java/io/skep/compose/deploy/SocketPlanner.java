@@ -96,10 +96,9 @@ final class SocketPlanner {
         for (StackModel.Service service : stack.services()) {
             String name = service.name();
             DeployedService current = deployed.get(name);
-            // A deployed service keeps the names and the port by which its reader knows it.
-            boolean exposes = current == null
-                    ? adopted.contains(name) || labels.containsKey(name)
-                    : current.spec().has("Labels", expose);
+            // Any other service keeps the names and the port by which its reader knows it.
+            boolean exposes =
+                    current == null ? adopted.contains(name) : current.spec().has("Labels", expose);
             if (exposes && !spec(name).has("Labels", expose)) {
                 labels.computeIfAbsent(name, _ -> new HashMap<>())
                         .put(

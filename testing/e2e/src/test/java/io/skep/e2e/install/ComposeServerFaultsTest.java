@@ -4,9 +4,11 @@ import static io.skep.e2e.install.ComposeServer.ADOPT;
 import static io.skep.e2e.install.ComposeServer.LEAVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.DebianLab;
 import io.skep.e2e.lab.FailureDiagnostics;
+import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -53,6 +55,31 @@ final class ComposeServerFaultsTest {
             server.host.reboot();
             server.assertOnDocker();
             cost.assertWithinTargets();
+        }
+    }
+
+    @Test
+    void keepsPlainContainersAndUnusualNetworks() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvn")) {
+            server.startAllApps("28");
+            server.installClient();
+            String networks = server.host.directory() + "/server/networks";
+            server.type(networks + " start");
+            for (Runnable step : List.<Runnable>of(
+                    () -> server.type(ADOPT),
+                    () -> server.type("skep net create alone"),
+                    server.host::losePower,
+                    () -> server.type(LEAVE))) {
+                server.type(networks + " write more; sync -f /var/lib");
+                String files = server.type(networks + " read");
+                step.run();
+                Await.untilEquals(
+                        "the containers reach each other",
+                        Shell.COMMAND_TIMEOUT,
+                        "",
+                        () -> server.type(networks + " check >trace 2>&1 || tail -n 2 trace"));
+                assertThat(server.type(networks + " read")).isEqualTo(files);
+            }
         }
     }
 

@@ -92,6 +92,7 @@ final class ProjectAdopter implements WorkloadAdopter {
                 .run("cat \"$FILE\"\n", Map.of("FILE", AdoptionStage.DIRECTORY + "/images.json"), SCRIPT_TIMEOUT);
         StackAdoption.Site site = new StackAdoption.Site(
                 target.nodeId(),
+                target.engine(),
                 new AdoptedImages(
                         target.engine(),
                         JsonView.read(ids.getBytes(StandardCharsets.ISO_8859_1)).texts()),

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -86,9 +87,9 @@ public record AdoptedStack(
     /**
      * Converts the stack as a first {@code skep compose up} in its directory would.
      *
-     * @param confined whether a constraint keeps the tasks on the node
+     * @param confined the services that a constraint keeps on the node
      */
-    StackModel model(String nodeId, boolean confined) throws ComposeException {
+    StackModel model(String nodeId, Predicate<StackModel.Service> confined) throws ComposeException {
         StackModel model = StackConverter.convert(
                 ComposeDocuments.load(name, document, new SavedProjectFiles(directory, files), variables),
                 new BindOptions(RelativeBinds.SHIP, Set.of(), new CommandSite(nodeId, List.of(), Map.of(), true)),
@@ -100,7 +101,7 @@ public record AdoptedStack(
                 model.networks(),
                 model.data(),
                 model.services().stream()
-                        .map(service -> completed(service, nodeId, confined))
+                        .map(service -> completed(service, nodeId, confined.test(service)))
                         .toList(),
                 Set.of(),
                 model.shipments(),

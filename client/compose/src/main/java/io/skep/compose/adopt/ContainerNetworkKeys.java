@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +43,8 @@ final class ContainerNetworkKeys {
                 String alias = link.replaceFirst(".*:", "");
                 if (DockerSnapshot.project(other).equals(observed.project())
                         && !DockerSnapshot.service(other).equals(observed.key())
-                        && !DockerSnapshot.name(other).endsWith(alias)) {
+                        && !DockerSnapshot.name(other).equals(alias)
+                        && !alias.matches(".*" + Pattern.quote(DockerSnapshot.service(other)) + "[-_][0-9]+")) {
                     links.add(DockerSnapshot.service(other) + ":" + alias);
                 }
             }

@@ -7,6 +7,7 @@ import io.skep.http.DockerSnapshot;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -34,7 +35,14 @@ final class ProjectObjects {
                 ComposeDocuments.fields(declared.root().get("networks").get(key));
         network.put("name", name);
         network.remove("external");
-        declare("networks", key, docker.network(name).has() ? Map.of("name", name, "external", true) : network);
+        JsonView actual = docker.network(name);
+        if (actual.has()) {
+            network.keySet().retainAll(List.of("name", "internal"));
+            network.put(
+                    "external",
+                    !actual.text("Labels", DockerSnapshot.PROJECT_LABEL).equals(declared.name()));
+        }
+        declare("networks", key, network);
         return key;
     }
 

@@ -59,6 +59,10 @@ final class ProjectPlanner {
         }
         if (declared.exists()) {
             describeFiles(matches, variables);
+            namedVolumes().stream()
+                    .filter(volume -> !objects.declaresVolume(volume))
+                    .forEach(volume -> report.differs("the files do not name volume " + volume
+                            + "; mount it as an external volume, or the next skep compose up leaves its data behind"));
         }
         return new AdoptedStack(
                 name,

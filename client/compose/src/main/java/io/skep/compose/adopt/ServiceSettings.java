@@ -39,6 +39,11 @@ final class ServiceSettings {
         all.addProcess();
         all.addHost();
         all.addResources();
+        // Docker discards a limit that the kernel lacks, as for memory on a Raspberry Pi. So does Skep.
+        Map.of("mem_limit", "MemoryLimit", "mem_reservation", "MemoryLimit", "pids_limit", "PidsLimit")
+                .forEach((key, support) ->
+                        all.settings.removeIf(setting -> setting.keys().contains(key)
+                                && !observed.docker().info().flag(support)));
         return all.settings;
     }
 

@@ -10,6 +10,7 @@ import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeOwnership;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
+import io.skep.common.MountLabels;
 import io.skep.compose.deploy.ComposeDeployer;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.RegistryLogins;
@@ -23,6 +24,7 @@ import io.skep.compose.deploy.StartWatch;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.compose.spec.StackModel;
+import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -33,6 +35,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -48,7 +51,12 @@ public final class StackAdoption {
      * @param timeout how long the containers may take to start
      */
     public record Site(
-            String nodeId, AdoptedImages images, RegistryLogins logins, Duration timeout, InstantSource clock) {}
+            String nodeId,
+            ApiClient engine,
+            AdoptedImages images,
+            RegistryLogins logins,
+            Duration timeout,
+            InstantSource clock) {}
 
     private final StackApi api;
     private final AdoptedStack stack;
@@ -69,7 +77,8 @@ public final class StackAdoption {
                 .keySet()
                 .containsAll(stack.services().keySet())) {
             pin(stack.anonymousVolumes().values());
-            submit(plan(api.list("/nodes").size() > 1)
+            boolean amongOthers = api.list("/nodes").size() > 1;
+            submit(plan(_ -> amongOthers)
                     .withStates(step -> stack.service(step.name()).running() ? RunState.RUNNING : RunState.STOPPED));
         }
     }
@@ -88,21 +97,41 @@ public final class StackAdoption {
                                             && !stack.service(name).restarting())
                                     .toList(),
                             Set.of());
-            submit(plan(false).keepingStates());
+            Set<String> pinned = pinned();
+            submit(plan(service -> hasUnlocatedData(service, pinned)).keepingStates());
         }
+    }
+
+    /** Only a task shows the cluster on which node a service uses an absolute path, or a volume with a device. */
+    private boolean hasUnlocatedData(StackModel.Service service, Set<String> pinned) {
+        JsonView spec = new JsonView(service.spec());
+        return !stack.service(service.name()).running()
+                && (MountLabels.locatesBinds(spec.texts("Labels"))
+                        || spec.list(SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts").stream()
+                                .anyMatch(mount -> mount.text("Type").equals("volume")
+                                        && mount.has("Source")
+                                        && !pinned.contains(mount.text("Source"))));
     }
 
     private void pin(Collection<String> volumes) throws IOException {
-        Set<String> unpinned = new TreeSet<>(volumes);
-        api.call(VolumeRoutes.POLICY.at()).volumes().stream()
-                .filter(volume -> !volume.node().isEmpty())
-                .forEach(volume -> unpinned.remove(volume.name()));
-        for (String volume : unpinned) {
-            var _ = api.call(VolumeRoutes.ADOPT.at(volume).withBody(new VolumeOwnership.Adoption(site.nodeId())));
+        Set<String> pinned = pinned();
+        for (String volume : volumes) {
+            // Data that was behind a link or a mount has become a device, and such a volume cannot be pinned.
+            if (!pinned.contains(volume)
+                    && !site.engine().get("/volumes/" + volume).has("Options", "device")) {
+                var _ = api.call(VolumeRoutes.ADOPT.at(volume).withBody(new VolumeOwnership.Adoption(site.nodeId())));
+            }
         }
     }
 
-    private StackPlan plan(boolean confined) throws IOException {
+    private Set<String> pinned() throws IOException {
+        return api.call(VolumeRoutes.POLICY.at()).volumes().stream()
+                .filter(volume -> !volume.node().isEmpty())
+                .map(volume -> volume.name())
+                .collect(Collectors.toSet());
+    }
+
+    private StackPlan plan(Predicate<StackModel.Service> confined) throws IOException {
         StackModel model = stack.model(site.nodeId(), confined);
         Map<String, ServiceImage> images = new HashMap<>();
         for (StackModel.Service service : model.services()) {

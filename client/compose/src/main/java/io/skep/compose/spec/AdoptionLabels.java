@@ -24,8 +24,8 @@ final class AdoptionLabels {
                         .error(
                                 service.origin(),
                                 "the variable " + name
-                                        + " is not set, but had a value under Docker Compose; add it to .env. To see the values in use, run: skep service inspect "
-                                        + service.name());
+                                        + " is not set, but had a value under Docker Compose; add it to .env. To see the values in use, run: skep exec "
+                                        + service.name() + " env");
             }
         }
         Map<String, String> labels = new JsonView(service.spec()).texts("Labels");

@@ -108,10 +108,14 @@ public final class ProjectPlacement {
                                 "")));
     }
 
-    /** Prefers the project's node for a task that would otherwise draw volumes or other tasks away from it. */
+    /**
+     * Prefers the project's node for a task that would otherwise draw volumes or other tasks away from it, or use
+     * another node's directory of the same path.
+     */
     public NodeSelection prefer(List<String> candidateIds) {
-        boolean ties =
-                !VolumePlacement.of(state, task).volumes().isEmpty() || NetworkModes.sharesNamespace(state, task);
+        boolean ties = !VolumePlacement.of(state, task).volumes().isEmpty()
+                || NetworkModes.sharesNamespace(state, task)
+                || service.containsLabels(SkepLabel.BINDS_CREATE.key());
         String nodeId = ties ? nodeId() : "";
         return NodeSelection.of(candidateIds.contains(nodeId) ? List.of(nodeId) : candidateIds);
     }

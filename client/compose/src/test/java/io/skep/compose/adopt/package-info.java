@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.compose.adopt;
+
+import org.jspecify.annotations.NullMarked;

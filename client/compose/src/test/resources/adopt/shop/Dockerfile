@@ -1,0 +1,2 @@
+FROM rows:1
+ENV ROLE=worker

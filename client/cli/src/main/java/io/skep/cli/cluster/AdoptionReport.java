@@ -46,9 +46,9 @@ final class AdoptionReport implements ProvisionProgress {
         findings.add(JsonFields.object(
                 Map.entry("Code", JsonEnums.name(finding.code())),
                 Map.entry("Severity", AdoptionFindings.severityName(finding.severity())),
+                Map.entry("Message", finding.message()),
                 Map.entry("Host", host),
-                Map.entry("Project", AdoptionFindings.project(finding)),
-                Map.entry("Message", finding.message())));
+                Map.entry("Project", AdoptionFindings.project(finding))));
     }
 
     synchronized Map<String, Object> json() {

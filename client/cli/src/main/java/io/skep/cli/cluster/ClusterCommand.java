@@ -31,7 +31,7 @@ public final class ClusterCommand implements Runnable {
                 .addSubcommand(new ClusterConnectCommand(raw))
                 .addSubcommand(new ClusterRebootCommand(raw))
                 .addSubcommand(new ClusterShutdownCommand(raw))
-                .addSubcommand(new ClusterAdoptCommand(raw))
+                .addSubcommand(new CommandLine(new ClusterAdoptCommand(raw)).setCaseInsensitiveEnumValuesAllowed(true))
                 .addSubcommand(new ClusterLeaveCommand(raw))
                 .addSubcommand(new ClusterResetCommand(raw));
     }

@@ -163,8 +163,11 @@ public final class StackAdoption {
         Set<String> nodes =
                 api.list("/nodes").stream().map(node -> node.text("ID")).collect(Collectors.toSet());
         for (VolumeDetails volume : volumes(api)) {
-            if ((stack.volumes().contains(volume.name())
-                            || (!volume.hostPath().isEmpty() && stack.name().equals(volume.stack())))
+            // Without its service, the record of a bind names no stack.
+            boolean isOwnBind = !volume.hostPath().isEmpty()
+                    && stack.services().keySet().stream()
+                            .anyMatch(service -> volume.name().startsWith(service + "."));
+            if ((isOwnBind || stack.volumes().contains(volume.name()))
                     && volume.services().isEmpty()
                     && volume.kind() == VolumeDetails.Kind.PINNED
                     && !nodes.contains(volume.ownerId())

@@ -193,10 +193,25 @@ final class ComposeServerFaultsTest {
         try (ComposeServer server = new ComposeServer("srvr")) {
             server.startLightApps("28");
             DebianHost manager = server.lab.addBare(2).getFirst();
-            server.lab.follow("""
-                    skep cluster init pi@srvr2
-                    skep cluster apply --package %1$s
-                    skep cluster adopt --yes --package %1$s pi@srvr1""".formatted(DebianLab.packages()), _ -> false).expect();
+            String packages = " --package " + DebianLab.packages();
+            String adopt = "skep cluster adopt --yes --role worker pi@srvr1" + packages;
+            server.lab
+                    .follow("skep cluster init pi@srvr2; skep cluster apply" + packages, _ -> false)
+                    .expect();
+
+            String started = "waiting for the apps";
+            assertThat(server.lab.follow(adopt, line -> line.contains(started)).out())
+                    .contains(started);
+            server.lab.follow(adopt + " --undo", _ -> false).expect();
+            server.assertOnDocker();
+            assertThat(nodes(manager)).containsExactly("srvr2");
+            assertThat(manager.shell("skep volume ls").expect()).doesNotContain("srvr1");
+
+            server.lab.follow(adopt, _ -> false).expect();
+            assertThat(server.lab
+                            .follow("skep cluster plan" + packages, _ -> false)
+                            .expect())
+                    .contains("No changes.");
             server.assertOnSkep();
             assertThat(nodes(manager)).containsExactly("srvr1", "srvr2");
 

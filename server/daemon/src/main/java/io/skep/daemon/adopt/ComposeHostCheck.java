@@ -85,6 +85,7 @@ final class ComposeHostCheck {
         }
         for (JsonView container : docker.containers()) {
             checkContainer(container);
+            checkPlacement(container, planned);
         }
         checkSpace(copiedBytes);
     }
@@ -230,6 +231,31 @@ final class ComposeHostCheck {
                                 name + " has written " + ByteSizes.format(used.number("SizeRw"))
                                         + " outside its volumes, which its"
                                         + " successor lacks, as after any update; the docker CLI's diff lists the files"));
+            }
+        }
+    }
+
+    /** The cluster pins neither a device that only this host's volume names, nor a path in Docker's directory. */
+    private void checkPlacement(JsonView container, Map<String, AdoptedVolume> planned) {
+        String project = DockerSnapshot.project(container);
+        for (JsonView mount : container.list("Mounts")) {
+            JsonView volume = docker.volume(mount.text("Name"));
+            AdoptedVolume adopted = planned.get(mount.text("Name"));
+            boolean declared = volume.has("Options", "device")
+                    && volume.text("Labels", DockerSnapshot.PROJECT_LABEL).equals(project);
+            boolean unpinned = adopted == null
+                    ? mount.text("Type").equals("bind") && mount.text("Source").matches("/var/lib/docker/volumes/.+")
+                    : !adopted.moves() && !declared;
+            if (unpinned && !project.isEmpty()) {
+                add(
+                        container,
+                        warning(
+                                FindingCode.ADOPTION_VOLUME_DIFFERS,
+                                "service " + DockerSnapshot.service(container) + " is not tied to its data at "
+                                        + mount.text("Destination")
+                                        + ", and would start without it on another node; in a cluster of several, add node.hostname=="
+                                        + docker.info().text("Name")
+                                        + " to its deploy.placement.constraints, and run skep compose up -d"));
             }
         }
     }

@@ -189,6 +189,23 @@ final class ComposeServerFaultsTest {
     }
 
     @Test
+    void keepsUnusualVolumesAndImages() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvo")) {
+            server.startLightApps("28c");
+            server.installClient();
+            server.host
+                    .shell("server/unusual-apps start; server/unusual-apps check")
+                    .expect();
+            server.killAt(": creating the cluster", ADOPT);
+            for (String command : List.of(UNDO, ADOPT, LEAVE, ADOPT)) {
+                server.type(command);
+                server.host.shell("server/unusual-apps check").expect();
+            }
+            server.assertOnSkep();
+        }
+    }
+
+    @Test
     void joinsAnExistingClusterOverSsh() throws IOException {
         try (ComposeServer server = new ComposeServer("srvr")) {
             server.startLightApps("28");

@@ -86,7 +86,7 @@ final class ClusterStatusCommand implements Callable<Integer> {
     }
 
     private static String role(ClusterNode node) {
-        return node.leader() ? "leader" : node.manager() ? "manager" : "worker";
+        return node.leader() ? "leader" : node.role();
     }
 
     private static String state(HostFacts facts, @Nullable ClusterNode node, Observation observed) {

@@ -87,7 +87,7 @@ final class ClusterTestOutput {
             ClusterNode node = observed.node(entry.getValue());
             return List.of(
                     entry.getKey().name(),
-                    node == null ? "" : node.manager() ? "manager" : "worker",
+                    node == null ? "" : node.role(),
                     entry.getKey().engine().text() + (node == null ? "" : " " + node.version()),
                     machine.operatingSystem(),
                     machine.kernel(),

@@ -184,7 +184,12 @@ public final class ClusterProof {
         boolean active = runsContainers(host) && hosts.manager().node(id).active();
         if (!active || (host.isWindows() && windowsImage.isEmpty())) {
             progress.status(host.name(), "ready; not tested, as it runs no Linux tasks");
-            report.skip(host.name(), Check.TASK, active ? "needs --windows-image" : "the node is drained or paused");
+            report.skip(
+                    host.name(),
+                    Check.TASK,
+                    active
+                            ? "needs --windows-image"
+                            : runsContainers(host) ? "the node is drained or paused" : "the node runs no containers");
             return Optional.empty();
         }
         progress.status(host.name(), "starting a test task");

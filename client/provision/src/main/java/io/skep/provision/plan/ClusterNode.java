@@ -1,6 +1,7 @@
 package io.skep.provision.plan;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.provision.ssh.CanonicalAddress;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,11 @@ public record ClusterNode(
     public String removalProblem(List<String> volumes) {
         return "node " + hostname + " is not removed, because it owns the volumes " + String.join(", ", volumes)
                 + "; move or release them first, see skep volume --help";
+    }
+
+    /** Returns its role as {@code cluster.yaml} names it. */
+    public String role() {
+        return !manager ? "worker" : labels.containsKey(SkepLabel.CLUSTER_WITNESS.key()) ? "witness" : "manager";
     }
 
     /** Returns whether it is ready and, as a manager, takes part in Raft. */

@@ -42,7 +42,7 @@ final class OwnHostFaultsTest {
     void boot() {
         lab.allowReboots();
         hosts.addAll(lab.addBare(1, 2, 3));
-        lab.shell("cp %1$s/skep-*64.tar.gz %1$s/*.deb .ssh/known_hosts %2$s"
+        lab.shell("cp %1$s/skep-client-linux-*.tar.gz %1$s/*.deb .ssh/known_hosts %2$s"
                         .formatted(DebianLab.packages(), own().directory()))
                 .expect();
         own().shell("""
@@ -52,7 +52,7 @@ final class OwnHostFaultsTest {
                 install -m 600 key ~pi/.ssh/id_ed25519
                 mv known_hosts ~pi/.ssh
                 mv *.deb ~pi
-                tar -C ~pi -xf skep-*64.tar.gz
+                tar -C ~pi -xf skep-client-linux-*.tar.gz
                 chown -R pi ~pi
                 """).expect();
     }
@@ -92,12 +92,18 @@ final class OwnHostFaultsTest {
 
     @Test
     @Order(3)
-    void aWitnessPassesTheLeadershipOn() throws IOException {
+    void addsHosts() throws IOException {
         String witness = hosts.getLast().address();
         type("skep cluster add --role witness " + witness).expect();
         assertThat(type("skep cluster add --role worker " + witness).expectFailure())
                 .contains("as a witness");
         type("skep cluster add --role manager " + hosts.get(1).address()).expect();
+    }
+
+    @Test
+    @Order(4)
+    void aWitnessPassesTheLeadershipOn() throws IOException {
+        String witness = hosts.getLast().address();
         assertThat(type("skep cluster add " + witness).expect()).contains("No changes.");
         assertThat(type("skep cluster init -f again.yaml localhost " + witness + "; cat again.yaml")
                         .expect())
@@ -117,7 +123,7 @@ final class OwnHostFaultsTest {
     }
 
     @Test
-    @Order(4)
+    @Order(5)
     void rebootsItsOwnHostLast() throws IOException {
         assertThat(type("skep cluster reboot --yes --timeout 3m own1 own2").out())
                 .containsSubsequence(hosts.get(1).address() + ": rebooted", "on which this command runs");
@@ -130,20 +136,6 @@ final class OwnHostFaultsTest {
                 "2\nkept\n"::equals);
         assertThat(nodes().expect()).doesNotContain("Pause");
         assertThat(type("skep status --all").out()).contains("3/3 ready").doesNotContain("reboot of the hosts");
-    }
-
-    @Test
-    @Order(5)
-    void worksInAnyDirectory() throws IOException {
-        assertThat(type("""
-                cd /
-                skep cluster status
-                skep cluster plan
-                skep cluster test
-                """).expect()).contains("No changes.");
-        assertThat(own().shell("HOME=/root skep cluster connect localhost; cd /; HOME=/root skep cluster plan")
-                        .expect())
-                .contains("Connected to cluster", "No changes.");
     }
 
     @Test
@@ -203,6 +195,20 @@ final class OwnHostFaultsTest {
         Await.untilPrints(() -> own().shell("skep status"), "3/3 ready");
     }
 
+    @Test
+    @Order(7)
+    void worksInAnyDirectory() throws IOException {
+        assertThat(type("""
+                cd /
+                skep cluster status
+                skep cluster plan
+                skep cluster test
+                """).expect()).contains("No changes.");
+        assertThat(type("rm -r .skep .docker cluster.yaml; skep cluster connect localhost; cd /; skep cluster plan")
+                        .expect())
+                .contains("Connected to cluster", "No changes.");
+    }
+
     private static void switchOn(DebianHost host) throws IOException {
         Files.delete(host.directory().resolve("unplugged"));
     }
@@ -224,7 +230,7 @@ final class OwnHostFaultsTest {
     private Shell.Result type(String lines) throws IOException {
         Files.writeString(own().directory().resolve("typed"), lines);
         Shell.Result result = own().shell(
-                        "runuser -u pi -- env -C ~pi HOME=/home/pi PATH=/home/pi/skep/bin:/usr/bin SKEP_SUDO_PASSWORD=honey bash -ec \"$(cat typed)\"");
+                        "runuser -u pi -- env -C ~pi HOME=/home/pi PATH=/home/pi/skep-client/bin:/usr/bin SKEP_SUDO_PASSWORD=honey bash -ec \"$(cat typed)\"");
         System.out.println("$ " + lines + "\n" + result.out() + result.err());
         return result;
     }

@@ -23,12 +23,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(FailureDiagnostics.class)
 final class LeaveFaultsTest {
     private static final String DEPLOY = """
+            docker tag rows:1 localhost/rows:1; docker tag base:1 localhost/base:1
             mkdir -p shop/data shop/site; cd shop
             echo 1 >data/rows; echo page >site/page; echo hidden >key
             cat >compose.yaml <<END
             services:
               web:
-                image: rows:1
+                image: localhost/rows:1
                 ports: ["8010:80"]
                 volumes: [./data:/data, "./site:/site:ro", "cache:/cache"]
                 secrets: [key]
@@ -41,8 +42,8 @@ final class LeaveFaultsTest {
               cache:
             END
             skep stack deploy
-            docker service create --detach --name loose --constraint node.role==worker -p 8011:80 rows:1
-            docker service create --detach --name staying --network host base:1 sleep 9999
+            docker service create --detach --name loose --constraint node.role==worker -p 8011:80 localhost/rows:1
+            docker service create --detach --name staying --network host localhost/base:1 sleep 9999
             """;
 
     @Test

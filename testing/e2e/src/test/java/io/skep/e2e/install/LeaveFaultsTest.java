@@ -76,9 +76,12 @@ final class LeaveFaultsTest {
             server.type(ComposeServer.LEAVE);
             assertComposeKeepsTheData(server);
             server.assertOnDocker();
-            assertThat(worker.shell("docker node ls --format '{{.Hostname}}'; docker service ls --format '{{.Name}}'")
+            assertThat(worker.dockerAsRoot("node", "ls", "--format", "{{.Hostname}}")
                             .lines())
-                    .containsExactly("srvl2", "staying");
+                    .containsExactly("srvl2");
+            assertThat(worker.dockerAsRoot("service", "ls", "--format", "{{.Name}}")
+                            .lines())
+                    .containsExactly("staying");
             assertThat(worker.shell("skep status").out()).contains("1/1 ready").doesNotContain("srvl1");
         }
     }

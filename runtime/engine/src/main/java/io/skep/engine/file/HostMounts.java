@@ -55,10 +55,21 @@ public final class HostMounts {
             }
         }
         LinuxFiles.mount(source, target, type, flags, String.join(",", data));
+        if ((flags & LinuxFiles.MS_REC) != 0) {
+            stopPropagation(target);
+        }
         if ((flags & LinuxFiles.MS_BIND) != 0 && (flags & ~(LinuxFiles.MS_BIND | LinuxFiles.MS_REC)) != 0) {
             // The kernel applies flags to a bind mount only on a remount.
             LinuxFiles.mount(source, target, "", flags | LinuxFiles.MS_REMOUNT, "");
         }
+    }
+
+    /**
+     * Must follow each recursive bind. The copies of shared mounts, as all are under systemd, are their peers, so
+     * unmounting the bind would also unmount everything below its source.
+     */
+    public static void stopPropagation(Path bind) throws IOException {
+        LinuxFiles.mount("none", bind, "", LinuxFiles.MS_REC | LinuxFiles.MS_SLAVE, "");
     }
 
     /**

@@ -6,6 +6,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,6 +52,9 @@ public final class MountedRoot implements Closeable {
         }
         try (DirectoryStream<Path> each = Files.newDirectoryStream(directory)) {
             for (Path left : each) {
+                if (Files.isDirectory(left, LinkOption.NOFOLLOW_LINKS) && HostMounts.isMounted(left.toRealPath())) {
+                    HostMounts.stopPropagation(left);
+                }
                 LinuxFiles.unmount(left, LinuxFiles.MNT_DETACH);
                 Files.deleteIfExists(left);
             }
@@ -74,6 +78,7 @@ public final class MountedRoot implements Closeable {
             TreeArchive.createMountPoint(root, ConfinedRoot.clean(destination), Files.isDirectory(source));
         }
         mount(source.toString(), destination, LinuxFiles.MS_BIND | LinuxFiles.MS_REC);
+        HostMounts.stopPropagation(target);
         if (readOnly) {
             // Resolve the path again, because a descriptor opened earlier refers to the file under the mount.
             mount("none", destination, LinuxFiles.MS_BIND | LinuxFiles.MS_REMOUNT | LinuxFiles.MS_RDONLY);

@@ -447,8 +447,7 @@ public final class VolumeMounts implements MountProvider {
                 } else {
                     Files.createFile(target);
                 }
-                LinuxFiles.mount(
-                        ConfinedRoot.path(fd).toString(), target, "", LinuxFiles.MS_BIND | LinuxFiles.MS_REC, "");
+                HostMounts.mount(ConfinedRoot.path(fd).toString(), target, "", List.of("rbind"));
             } finally {
                 LinuxFiles.close(fd);
             }

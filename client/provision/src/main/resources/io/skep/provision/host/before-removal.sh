@@ -39,6 +39,15 @@ has_replaced_docker() {
   [ -e "$units/docker.service.d/zz-skep-guard.conf" ] || [ -L "$units/sockets.target.wants/skepd.socket" ]
 }
 
+# Each start of skepd writes the guard again, also one that only stops its containers.
+remove_guard() {
+  for guard in "${ROOT:-}"/etc/systemd/system/*docker*.d/zz-skep-guard.conf; do
+    [ -e "$guard" ] || continue
+    rm "$guard"
+    rmdir --ignore-fail-on-non-empty "${guard%/*}"
+  done
+}
+
 # Replaces the guard that ends with Skep by one that stays, if Docker would start containers on outdated data.
 hold_docker() {
   units=${ROOT:-}/etc/systemd/system
@@ -54,11 +63,7 @@ hold_docker() {
       sync "${hold%/*}" "$units"
     done
   fi
-  for guard in "$units"/*docker*.d/zz-skep-guard.conf; do
-    [ -e "$guard" ] || continue
-    rm "$guard"
-    rmdir --ignore-fail-on-non-empty "${guard%/*}"
-  done
+  remove_guard
   [ -e "$units/docker.service.d/zz-skep-adoption.conf" ] || return 0
   echo "Docker stays blocked by $units/docker.*.d/zz-skep-adoption.conf, because its old containers" \
     "would start with outdated data or images; see \"Start Docker again\" under \"Uninstall\" in the manual"

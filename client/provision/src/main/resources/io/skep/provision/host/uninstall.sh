@@ -15,6 +15,7 @@ if [ -d /opt/skep/bin ] && [ "$(skep_home)" = /opt/skep ]; then
   systemctl daemon-reload
   quietly systemctl start skepd.service 2>/dev/null || true
   quietly systemctl disable --now skepd.service skepd.socket 2>/dev/null || true
+  remove_guard
   rm -f "$override" /etc/systemd/system/skepd.service /etc/systemd/system/skepd.socket /usr/bin/skep /usr/bin/skepd
   systemctl daemon-reload
   [ "$(readlink /usr/bin/docker)" != /opt/skep/packaging/docker ] || rm /usr/bin/docker

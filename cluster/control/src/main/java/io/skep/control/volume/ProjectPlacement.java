@@ -126,9 +126,19 @@ public final class ProjectPlacement {
         return paths.stream()
                 .filter(path -> own.stream().noneMatch(volume -> MountLabels.isWithin(path, volume.getHostPath())))
                 .filter(_ -> !nodeId().equals(node.getId()))
-                .map(path -> "the project's path " + path + " stays on its node")
+                .map(path -> "the project's path " + path + " stays on its node" + shippingAdvice(path))
                 .findFirst()
                 .orElse(null);
+    }
+
+    private String shippingAdvice(String path) {
+        String directory = service.getLabelsOrDefault(SkepLabel.PROJECT_DIRECTORY.key(), "");
+        boolean written = ProjectBinds.of(task.getSpec(), service).stream()
+                .anyMatch(mount -> !mount.getReadonly() && MountLabels.overlap(path, mount.getSource()));
+        return written
+                ? ""
+                : "; if it only has settings, let the cluster ship it, in " + directory
+                        + ": skep compose up -d --overwrite " + ShellWords.quote(MountLabels.relative(directory, path));
     }
 
     private String location() {

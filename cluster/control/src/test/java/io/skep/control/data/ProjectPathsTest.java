@@ -4,11 +4,15 @@ import static io.skep.control.data.StackCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.control.volume.ProjectPlacement;
+import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
 import io.skep.wire.UpdateServiceRequest;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -90,6 +94,25 @@ final class ProjectPathsTest {
         stack.deploy(other);
 
         assertThat(stack.nodes("shop_web")).containsExactly("b");
+    }
+
+    @Test
+    void aReadOnlyPathThatPreventsAMoveCanBeShipped() {
+        ServiceSpec.Builder spec = inPlace(spec(DB, 1, PATH));
+        spec.getAnnotationsBuilder().removeLabels(SkepLabel.DATA_MOUNTS.key());
+        assertThat(moveRejection(spec)).endsWith("stays on its node");
+
+        spec.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setReadonly(true);
+        assertThat(moveRejection(spec)).endsWith("in /srv/shop: skep compose up -d --overwrite ./db");
+    }
+
+    private static @Nullable String moveRejection(ServiceSpec.Builder spec) {
+        Task task = Task.newBuilder()
+                .setSpec(spec.getTask())
+                .setServiceAnnotations(spec.getAnnotations())
+                .build();
+        return new ProjectPlacement(ClusterState.empty(), task)
+                .rejection(Node.newBuilder().setId("a").build());
     }
 
     private @Nullable String rejection(ServiceSpec.Builder spec) {

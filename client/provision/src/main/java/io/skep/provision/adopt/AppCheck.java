@@ -10,8 +10,10 @@ import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
@@ -31,6 +33,7 @@ final class AppCheck {
     private final List<JsonView> containers;
     private final List<AppProbe> pending;
     private final Map<String, Long> firstSeenNanos = new HashMap<>();
+    private final Set<String> refreshed = new HashSet<>();
 
     /** Creates a check. {@code successors} is as {@link WorkloadAdopter#successor}. */
     AppCheck(
@@ -91,7 +94,11 @@ final class AppCheck {
         HostTasks.await(timeout.plus(health).plus(STEADY_PERIOD), Duration.ofSeconds(1), () -> {
             List<String> differences = new ArrayList<>();
             compareContainers(differences);
+            boolean settled = differences.isEmpty();
             comparePorts(differences);
+            if (settled && pending.stream().anyMatch(AppProbe::isRouted)) {
+                refreshProxies();
+            }
             return differences.isEmpty()
                     ? ""
                     : "some apps do not respond as before:\n  " + String.join("\n  ", differences);
@@ -100,12 +107,13 @@ final class AppCheck {
 
     private void compareContainers(List<String> differences) throws IOException {
         List<JsonView> running = engine.list("/containers/json");
+        List<JsonView> all = engine.list("/containers/json?all=1");
         for (JsonView before : containers) {
             String name = DockerSnapshot.name(before);
             String id = successors.apply(before, running).text("Id");
             JsonView now = id.isEmpty() ? JsonView.EMPTY : engine.find("/containers/" + id + "/json");
             if (!now.text("State", "Status").equals("running")) {
-                differences.add(name + " is not running");
+                differences.add(name + " is not running" + lastFailure(before, all));
                 continue;
             }
             long since = firstSeenNanos.computeIfAbsent(id + now.text("State", "StartedAt"), _ -> System.nanoTime());
@@ -115,6 +123,22 @@ final class AppCheck {
                 differences.add(name + " is not healthy");
             }
         }
+    }
+
+    /** The undo removes the containers that could tell why. */
+    private String lastFailure(JsonView before, List<JsonView> all) throws IOException {
+        for (JsonView each : all) {
+            if (successors.apply(before, List.of(each)).has("Id")) {
+                JsonView state =
+                        engine.find("/containers/" + each.text("Id") + "/json").at("State");
+                if (!state.text("Error").isEmpty()) {
+                    return ": " + state.text("Error");
+                } else if (state.number("ExitCode") != 0) {
+                    return ": it exited with code " + state.number("ExitCode");
+                }
+            }
+        }
+        return "";
     }
 
     private void comparePorts(List<String> differences) throws IOException {
@@ -127,6 +151,22 @@ final class AppCheck {
             } else {
                 differences.add(before.container() + ": " + before.describe() + " was " + before.describeResponse()
                         + ", and is now " + actual.get(i).describeResponse());
+            }
+        }
+    }
+
+    /** Once for each container that reads the socket. */
+    private void refreshProxies() throws IOException {
+        for (JsonView before : containers) {
+            String name = DockerSnapshot.name(before);
+            if (before.list("Mounts").stream()
+                            .anyMatch(mount -> mount.text("Source").endsWith("/docker.sock"))
+                    && refreshed.add(name)) {
+                ProxyRefresh.run(
+                        engine,
+                        successors
+                                .apply(before, engine.list("/containers/json"))
+                                .text("ImageID"));
             }
         }
     }

@@ -68,9 +68,14 @@ record AppProbe(String container, String protocol, String address, int port, Str
         return response.matches("\\d{3}") ? Integer.parseInt(response) : 0;
     }
 
+    /** Returns whether the request goes to a proxy, with an app's host name. */
+    boolean isRouted() {
+        return !name.equals(AddressPlanner.withPort(address, port));
+    }
+
     String describe() {
         String endpoint = AddressPlanner.withPort(address, port);
-        return name.equals(endpoint) ? endpoint : name + " at " + endpoint;
+        return isRouted() ? name + " at " + endpoint : endpoint;
     }
 
     String describeResponse() {

@@ -240,6 +240,14 @@ public enum SkepLabel {
             OPERATOR,
             "names, separated by commas",
             "the variables that an adopted service got from a shell; a deployment fails if its files use one that is not set"),
+    PROJECT_LOCAL_MOUNTS(
+            "io.skep.project.local-mounts",
+            List.of(SERVICE),
+            SKEP,
+            0,
+            OPERATOR,
+            "mount targets, separated by commas",
+            "adopted data that cannot be pinned; deployments keep the service's constraint until its files change these mounts or have constraints"),
     BACKUP(
             "io.skep.backup",
             List.of(SERVICE, LabelTarget.VOLUME),

@@ -3,6 +3,7 @@ package io.skep.compose.adopt;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
+import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
@@ -88,8 +89,10 @@ public record AdoptedStack(
      * Converts the stack as a first {@code skep compose up} in its directory would.
      *
      * @param confined the services that a constraint keeps on the node
+     * @param deviceVolumes the node's volumes that have a device
      */
-    StackModel model(String nodeId, Predicate<StackModel.Service> confined) throws ComposeException {
+    StackModel model(String nodeId, Predicate<StackModel.Service> confined, Set<String> deviceVolumes)
+            throws ComposeException {
         StackModel model = StackConverter.convert(
                 ComposeDocuments.load(name, document, new SavedProjectFiles(directory, files), variables),
                 new BindOptions(RelativeBinds.SHIP, Set.of(), new CommandSite(nodeId, List.of(), Map.of(), true)),
@@ -101,14 +104,15 @@ public record AdoptedStack(
                 model.networks(),
                 model.data(),
                 model.services().stream()
-                        .map(service -> completed(service, nodeId, confined.test(service)))
+                        .map(service -> completed(service, nodeId, confined.test(service), deviceVolumes))
                         .toList(),
                 Set.of(),
                 model.shipments(),
                 new StackModel.Local(false, List.of()));
     }
 
-    private StackModel.Service completed(StackModel.Service service, String nodeId, boolean confined) {
+    private StackModel.Service completed(
+            StackModel.Service service, String nodeId, boolean confined, Set<String> deviceVolumes) {
         Service adopted = service(service.name());
         Map<String, Object> spec = service.spec();
         JsonView given = new JsonView(spec);
@@ -133,11 +137,27 @@ public record AdoptedStack(
             spec = SpecEdits.with(spec, mounts, TASK, CONTAINER, "Mounts");
             labels.put(SkepLabel.VOLUMES.key(), MountLabels.KEEP);
         }
-        if (confined) {
+        List<String> local = new JsonView(spec)
+                .list(TASK, CONTAINER, "Mounts").stream()
+                        .filter(mount -> cannotBePinned(service.name(), mount, deviceVolumes))
+                        .map(mount -> MountLabels.normalized(mount.text("Target")))
+                        .toList();
+        if (!local.isEmpty()) {
+            labels.put(SkepLabel.PROJECT_LOCAL_MOUNTS.key(), String.join(",", local));
+        }
+        if (confined || !local.isEmpty()) {
             spec = SpecEdits.with(spec, List.of(constraint(nodeId)), TASK, "Placement", "Constraints");
         }
         return new StackModel.Service(
                 service.name(), service.origin(), SpecEdits.with(spec, labels, "Labels"), service.build());
+    }
+
+    /** The cluster knows neither a device that only the node's volume names, nor the data in Docker's directory. */
+    private static boolean cannotBePinned(String service, JsonView mount, Set<String> deviceVolumes) {
+        String source =
+                mount.has("Source") ? mount.text("Source") : AnonymousVolumeNames.of(service, 1, mount.text("Target"));
+        return source.matches("/var/lib/docker/volumes/.+")
+                || (deviceVolumes.contains(source) && !mount.has("VolumeOptions", "DriverConfig", "Options", "device"));
     }
 
     static String constraint(String nodeId) {

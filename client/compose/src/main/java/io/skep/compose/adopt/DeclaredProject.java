@@ -32,9 +32,10 @@ record DeclaredProject(ComposeProject project, Set<UnsetVariable> unset, Set<Str
     static DeclaredProject read(ProjectSources sources, String name, List<String> services, ProjectReport report)
             throws IOException {
         if (sources.paths().isEmpty()) {
-            report.differs("its Compose files are not on this host"
-                    + (sources.directory().equals("/") ? "" : " in " + sources.directory())
-                    + ", so the stack is made from its containers");
+            report.differs(
+                    "its Compose files are not on this host"
+                            + (sources.directory().equals("/") ? "" : " in " + sources.directory())
+                            + ", so the stack is made from its containers, without any configs whose content was in those files");
             return none(name);
         }
         Set<UnsetVariable> unset = new HashSet<>();

@@ -47,7 +47,7 @@ public record ProjectAdoptionPlan(List<AdoptedStack> stacks, List<Finding> findi
                 ProjectSources sources =
                         ProjectSources.of(shell, Collections.min(project.getValue(), ObservedService.BY_RELEVANCE));
                 AdoptedStack stack = new ProjectPlanner(docker, services, sources, report).plan(ports);
-                StackModel model = stack.model(FUTURE_NODE, _ -> false);
+                StackModel model = stack.model(FUTURE_NODE, _ -> false, Set.of());
                 for (ObservedService service : services.values()) {
                     new ContainerFileCheck(shell, service, report).run(model);
                 }

@@ -115,13 +115,20 @@ public final class StackAdoption {
 
     private void pin(Collection<String> volumes) throws IOException {
         Set<String> pinned = pinned();
+        Set<String> devices = deviceVolumes();
         for (String volume : volumes) {
-            // Data that was behind a link or a mount has become a device, and such a volume cannot be pinned.
-            if (!pinned.contains(volume)
-                    && !site.engine().get("/volumes/" + volume).has("Options", "device")) {
+            if (!pinned.contains(volume) && !devices.contains(volume)) {
                 var _ = api.call(VolumeRoutes.ADOPT.at(volume).withBody(new VolumeOwnership.Adoption(site.nodeId())));
             }
         }
+    }
+
+    /** These cannot be pinned. They include the volumes whose data was behind a link or a mount. */
+    private Set<String> deviceVolumes() throws IOException {
+        return site.engine().get("/volumes").list("Volumes").stream()
+                .filter(volume -> volume.has("Options", "device"))
+                .map(volume -> volume.text("Name"))
+                .collect(Collectors.toSet());
     }
 
     private Set<String> pinned() throws IOException {
@@ -132,7 +139,7 @@ public final class StackAdoption {
     }
 
     private StackPlan plan(Predicate<StackModel.Service> confined) throws IOException {
-        StackModel model = stack.model(site.nodeId(), confined);
+        StackModel model = stack.model(site.nodeId(), confined, deviceVolumes());
         Map<String, ServiceImage> images = new HashMap<>();
         for (StackModel.Service service : model.services()) {
             String name = service.image().isEmpty()

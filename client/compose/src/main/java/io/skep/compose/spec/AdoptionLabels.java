@@ -6,8 +6,9 @@ import io.skep.common.label.SkepLabel;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** Keeps what an adoption has recorded about a service's files from one deployment to the next. */
+/** Keeps what an adoption has recorded about a service from one deployment to the next. */
 final class AdoptionLabels {
     private AdoptionLabels() {}
 
@@ -34,7 +35,32 @@ final class AdoptionLabels {
             labels.computeIfAbsent(label.key(), deployed::get);
         }
         Map<String, Object> spec = new LinkedHashMap<>(service.spec());
+        JsonView before = scope.deployed()
+                .specs()
+                .getOrDefault(service.name(), JsonView.EMPTY)
+                .at("TaskTemplate");
+        JsonView task = new JsonView(spec).at("TaskTemplate");
+        List<String> local = MountLabels.entries(deployed, SkepLabel.PROJECT_LOCAL_MOUNTS.key()).stream()
+                .filter(target -> source(task, target).equals(source(before, target)))
+                .toList();
+        if (!local.isEmpty() && !task.has("Placement", "Constraints")) {
+            labels.put(SkepLabel.PROJECT_LOCAL_MOUNTS.key(), String.join(",", local));
+            Map<String, @Nullable Object> placement = task.fields("Placement");
+            placement.put("Constraints", before.strings("Placement", "Constraints"));
+            Map<String, @Nullable Object> constrained = task.fields();
+            constrained.put("Placement", placement);
+            spec.put("TaskTemplate", constrained);
+        }
         spec.put("Labels", labels);
         return new StackModel.Service(service.name(), service.origin(), spec, service.build());
+    }
+
+    /** Returns an empty string for an anonymous volume, which only the image may declare. */
+    private static String source(JsonView task, String target) {
+        return task.list("ContainerSpec", "Mounts").stream()
+                .filter(mount -> MountLabels.normalized(mount.text("Target")).equals(target))
+                .map(mount -> mount.text("Source"))
+                .findFirst()
+                .orElse("");
     }
 }

@@ -97,7 +97,7 @@ class ProjectAdoptionPlanTest {
     void keepsDataWhereItIsAndRunsNoMigrationAgain() throws IOException {
         AdoptedStack stack = stack();
 
-        assertThat(stack.model("node", _ -> false).shipments()).isEmpty();
+        assertThat(stack.model("node", _ -> false, Set.of()).shipments()).isEmpty();
         assertThat(stack.files()).containsOnlyKeys(project + "/token.txt");
         assertThat(stack.namedVolumes()).containsExactlyInAnyOrder("shop_db", "seed");
         assertThat(stack.anonymousVolumes().values())
@@ -110,6 +110,26 @@ class ProjectAdoptionPlanTest {
         assertThat(stack.service("shop_migrate").running()).isFalse();
         assertThat(spec("shop_web").text("Labels", SkepLabel.DEPENDS_ON.key()))
                 .isEqualTo("shop_db:service_healthy,shop_migrate:service_completed_successfully?");
+    }
+
+    @Test
+    void dataThatCannotBePinnedKeepsItsServiceOnTheNode() throws IOException {
+        Map<String, JsonView> adopted =
+                specs(stack().model("node", _ -> false, Set.of("shop_db", "shop_sidecar.1.anonymous-data")));
+        Map<String, JsonView> later = specs(laterUp(specs(laterUp(adopted))));
+
+        assertThat(constrained(adopted)).containsExactlyInAnyOrder("shop_db", "shop_migrate", "shop_sidecar");
+        assertThat(constrained(later)).containsExactlyInAnyOrder("shop_db", "shop_migrate", "shop_sidecar");
+
+        edit("  db:\n  seed", "  db: {name: other}\n  seed");
+        assertThat(constrained(specs(laterUp(later)))).containsExactly("shop_sidecar");
+    }
+
+    private static List<String> constrained(Map<String, JsonView> specs) {
+        return specs.values().stream()
+                .filter(spec -> spec.strings(TASK, "Placement", "Constraints").equals(List.of("node.id==node")))
+                .map(spec -> spec.text("Name"))
+                .toList();
     }
 
     @Test
@@ -244,7 +264,7 @@ class ProjectAdoptionPlanTest {
     }
 
     private Map<String, JsonView> specs() throws IOException {
-        return specs(stack().model("node", _ -> false));
+        return specs(stack().model("node", _ -> false, Set.of()));
     }
 
     private static Map<String, JsonView> specs(StackModel stack) {

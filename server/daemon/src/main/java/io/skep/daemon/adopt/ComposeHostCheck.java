@@ -251,11 +251,9 @@ final class ComposeHostCheck {
                         container,
                         warning(
                                 FindingCode.ADOPTION_VOLUME_DIFFERS,
-                                "service " + DockerSnapshot.service(container) + " is not tied to its data at "
-                                        + mount.text("Destination")
-                                        + ", and would start without it on another node; in a cluster of several, add node.hostname=="
-                                        + docker.info().text("Name")
-                                        + " to its deploy.placement.constraints, and run skep compose up -d"));
+                                "service " + DockerSnapshot.service(container)
+                                        + " gets a constraint that keeps it on this node, because the cluster can neither move nor back up its data at "
+                                        + mount.text("Destination")));
             }
         }
     }

@@ -39,6 +39,8 @@ final class ComposeServerFaultsTest {
 
             DebianHost second = server.addHosts(2, 3).getFirst();
             server.type("skep cluster add --yes srvj2 --role manager; skep cluster add --yes srvj3 --role witness");
+            // An adopted file stays in place, which ties its service to the node.
+            server.type("cd apps/ledger; skep compose up --wait --overwrite ./database.sh");
             server.type("skep volume move ledger_db --to srvj2");
             server.assertOnSkep();
             assertThat(second.dockerAsRoot("ps").expect()).contains("ledger_db");
@@ -151,6 +153,7 @@ final class ComposeServerFaultsTest {
             server.cutPowerAt(": copying settings and images", "true", ADOPT);
             server.assertOnDocker();
             server.cutPowerAt(": replacing Docker", "! " + DOCKER_HAS_LIBRARY, ADOPT);
+            server.assertOnDocker();
             server.cutPowerAt(": starting the apps", "docker ps | grep _web", ADOPT);
             server.type(ADOPT);
             server.host.losePower();
@@ -176,7 +179,9 @@ final class ComposeServerFaultsTest {
                       rows:1 sh -c 'if [ -e /host/docker.pid ]; then exec /serve; fi; exec sleep 9999'""");
             String containers = server.type("docker ps -q | sort");
 
-            assertThat(server.typeFailing(ADOPT + " --timeout 45s")).contains("fussy: ", "failed and was undone");
+            assertThat(server.typeFailing(ADOPT + " --timeout 45s"))
+                    .contains("fussy: ", "failed and was undone")
+                    .doesNotContain("is not running");
             server.assertOnDocker();
             assertThat(server.type("docker ps -q | sort")).isEqualTo(containers);
 
@@ -190,8 +195,8 @@ final class ComposeServerFaultsTest {
 
     @Test
     void keepsUnusualVolumesAndImages() throws IOException {
-        try (ComposeServer server = new ComposeServer("srvo")) {
-            server.startLightApps("28c");
+        try (ComposeServer server = new ComposeServer("srvv")) {
+            server.startLightApps("28-containerd");
             server.installClient();
             server.host
                     .shell("server/unusual-apps start; server/unusual-apps check")

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * A host of a {@link DebianLab}: a disposable root file system with systemd, sshd, sudo and containerd, but no Java.
@@ -99,14 +100,12 @@ public final class DebianHost {
 
     /** Shuts a rebootable host down, and waits for its next boot. */
     public void reboot() {
-        String boots = shell("cat boots").expect();
+        // Read from outside: a shell that enters the host at the end of its shutdown is suspended, and blocks it.
+        Supplier<String> boots = () -> Shell.run("cat", directory() + "/boots").expect();
+        String before = boots.get();
         // The shutdown may end this shell.
         shell("systemctl start --no-block --job-mode=replace-irreversibly reboot.target");
-        Await.untilMatches(
-                name() + " has rebooted",
-                Duration.ofMinutes(3),
-                () -> shell("cat boots"),
-                now -> now.status() == 0 && !now.expect().equals(boots));
+        Await.untilMatches(name() + " has rebooted", Duration.ofMinutes(3), boots, now -> !now.equals(before));
         awaitSystemd();
     }
 

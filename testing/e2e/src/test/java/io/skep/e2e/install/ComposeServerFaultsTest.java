@@ -56,7 +56,7 @@ final class ComposeServerFaultsTest {
             leave(server);
             server.host.reboot();
             server.assertOnDocker();
-            cost.assertWithinTargets();
+            cost.assertNoDataWasCopied();
         }
     }
 
@@ -101,7 +101,7 @@ final class ComposeServerFaultsTest {
             server.installClient();
             AdoptionCost cost = AdoptionCost.measure(server);
             leave(server);
-            cost.assertWithinTargets();
+            cost.assertNoDataWasCopied();
         }
     }
 

@@ -41,6 +41,8 @@ else
 fi
 
 [ "$(cat "$(skep_home)/program/current")" = "$BUILD" ] || fail "the package did not install build $BUILD"
+# Later steps rely on the program, also after a power cut. tar syncs nothing, and dpkg may be set not to.
+sync -f "$(skep_home)"
 
 docker_listens() { systemctl --quiet is-active docker.socket || ss -Hxlp | grep -q '/run/docker.sock .*"dockerd"'; }
 if ! docker_listens || [ -e /etc/systemd/system/skepd.socket.d/beside-docker.conf ]; then

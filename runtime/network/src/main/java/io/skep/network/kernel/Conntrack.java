@@ -31,6 +31,10 @@ public final class Conntrack {
     private static final int ORIGINAL = 1;
     private static final int REPLY = 2;
     private static final int STATUS = 3;
+    private static final int PROTOCOL_INFO = 4;
+    private static final int TCP_INFO = 1;
+    private static final int TCP_STATE = 1;
+    private static final int TCP_ESTABLISHED = 3;
     private static final int ZONE = 18;
     private static final int TUPLE_ADDRESSES = 1;
     private static final int TUPLE_PROTOCOL = 2;
@@ -39,6 +43,7 @@ public final class Conntrack {
     private static final int SOURCE_IPV6 = 3;
     private static final int DESTINATION_IPV6 = 4;
     private static final int PROTOCOL_NUMBER = 1;
+    private static final int SOURCE_PORT = 2;
     private static final int DESTINATION_PORT = 3;
     private static final int SEEN_REPLY = 0x02;
     private static final int SOURCE_NAT = 0x10;
@@ -53,14 +58,17 @@ public final class Conntrack {
      * @param destination the destination as the client sent it, before NAT
      * @param port the destination port before NAT, or 0
      * @param replySource the destination after NAT
+     * @param established whether it is a TCP connection that neither side has closed
      */
     public record Flow(
             String protocol,
             InetAddress source,
+            int sourcePort,
             InetAddress destination,
             int port,
             InetAddress replySource,
-            int status) {
+            int status,
+            boolean established) {
         public boolean hasReply() {
             return (status & SEEN_REPLY) != 0;
         }
@@ -153,10 +161,12 @@ public final class Conntrack {
         return new Flow(
                 PROTOCOLS.getOrDefault(number(protocol, PROTOCOL_NUMBER), ""),
                 address(addresses, ipv4 ? SOURCE : SOURCE_IPV6),
+                number(protocol, SOURCE_PORT),
                 address(addresses, ipv4 ? DESTINATION : DESTINATION_IPV6),
                 number(protocol, DESTINATION_PORT),
                 address(nested(nested(entry, REPLY), TUPLE_ADDRESSES), ipv4 ? SOURCE : SOURCE_IPV6),
-                number(entry, STATUS));
+                number(entry, STATUS),
+                number(nested(nested(entry, PROTOCOL_INFO), TCP_INFO), TCP_STATE) == TCP_ESTABLISHED);
     }
 
     /**

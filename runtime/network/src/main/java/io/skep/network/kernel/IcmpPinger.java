@@ -77,7 +77,8 @@ public final class IcmpPinger implements Pinger {
         return isSix ? six : four;
     }
 
-    private static short checksum(ByteBuffer message) {
+    /** Returns the Internet checksum of the remaining bytes, whose number is even. */
+    static short checksum(ByteBuffer message) {
         int sum = 0;
         while (message.remaining() > 1) {
             sum += message.getShort() & 0xffff;

@@ -5,6 +5,7 @@ import io.skep.linux.LinuxFiles;
 import io.skep.linux.LinuxSockets;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,8 +25,8 @@ public final class NamespaceProbe implements AutoCloseable {
     private static final int DISCARDED_MAX = 100;
 
     // From linux/sock_diag.h, linux/inet_diag.h and net/tcp_states.h.
-    private static final int BY_FAMILY = 20;
-    private static final int TCP = 6;
+    static final int BY_FAMILY = 20;
+    static final int TCP = 6;
     private static final int UDP = 17;
     private static final int LISTENING = 1 << 10;
     private static final int UNCONNECTED = 1 << 7;
@@ -123,7 +124,7 @@ public final class NamespaceProbe implements AutoCloseable {
     }
 
     /** Returns an inet_diag_req_v2. */
-    private static NetlinkMessage request(int family, int protocol, int states) {
+    static NetlinkMessage request(int family, int protocol, int states) {
         return new NetlinkMessage(BY_FAMILY, Netlink.REQUEST | Netlink.DUMP)
                 .bytes(family, protocol, 0, 0)
                 .number(states)
@@ -133,18 +134,31 @@ public final class NamespaceProbe implements AutoCloseable {
     /** Parses an inet_diag_msg. */
     private static BoundSocket parse(ByteBuffer message, boolean udp) {
         int start = message.position();
-        byte[] bytes = new byte[message.get(start) == LinuxSockets.AF_INET ? 4 : 16];
-        message.get(start + ADDRESS_OFFSET, bytes);
-        InetAddress address = Netlink.address(bytes);
+        InetSocketAddress local = localAddress(message);
+        InetAddress address = local.getAddress();
         boolean all = address.isAnyLocalAddress()
                 && Netlink.attributes(message.position(start + ATTRIBUTES_OFFSET)).stream()
                         .noneMatch(each -> each.type() == IPV6_ONLY && Arrays.equals(each.bytes(), new byte[] {1}));
         return new BoundSocket(
                 udp,
                 all ? null : address,
-                (message.get(start + PORT_OFFSET) & 0xff) << 8 | (message.get(start + PORT_OFFSET + 1) & 0xff),
+                local.getPort(),
                 udp ? 0 : message.getInt(start + WAITING_OFFSET),
                 udp ? 0 : message.getInt(start + BACKLOG_OFFSET));
+    }
+
+    static InetSocketAddress localAddress(ByteBuffer message) {
+        return address(message, ADDRESS_OFFSET, PORT_OFFSET);
+    }
+
+    /** Reads an address of an inet_diag_msg. */
+    static InetSocketAddress address(ByteBuffer message, int addressOffset, int portOffset) {
+        int start = message.position();
+        byte[] bytes = new byte[message.get(start) == LinuxSockets.AF_INET ? 4 : 16];
+        message.get(start + addressOffset, bytes);
+        return new InetSocketAddress(
+                Netlink.address(bytes),
+                (message.get(start + portOffset) & 0xff) << 8 | (message.get(start + portOffset + 1) & 0xff));
     }
 
     private void requireOpen() throws IOException {

@@ -114,7 +114,14 @@ public final class ClusterNetworks implements AutoCloseable {
         encryption = new OverlayEncryption(host, directory);
         ingress = new IngressNetwork(host, directory, services);
         announcer = new ServiceAnnouncer(joined, this::requireConfig, services, bindings, timer);
-        remote = new RemoteEndpoints(joined, this::requireConfig, bindings, encryption, timer, pinger);
+        remote = new RemoteEndpoints(
+                joined,
+                this::requireConfig,
+                bindings,
+                new LostEndpoints(joined, services, timer),
+                encryption,
+                timer,
+                pinger);
     }
 
     // ---- node configuration

@@ -37,6 +37,7 @@ final class RemoteEndpoints {
     private final Map<String, JoinedNetwork> networks;
     private final Supplier<NodeNetworkConfig> config;
     private final ServiceBindings bindings;
+    private final LostEndpoints lost;
     private final OverlayEncryption encryption;
     private final OverlayTimer timer;
     private final ReachabilityMonitor reachability;
@@ -53,12 +54,14 @@ final class RemoteEndpoints {
             Map<String, JoinedNetwork> networks,
             Supplier<NodeNetworkConfig> config,
             ServiceBindings bindings,
+            LostEndpoints lost,
             OverlayEncryption encryption,
             OverlayTimer timer,
             Pinger pinger) {
         this.networks = networks;
         this.config = config;
         this.bindings = bindings;
+        this.lost = lost;
         this.encryption = encryption;
         this.timer = timer;
         this.outages = new DaemonOutages(timer::after);
@@ -109,6 +112,7 @@ final class RemoteEndpoints {
         if (removed == null) {
             return;
         }
+        lost.add(joined, addresses(removed.value()));
         // A fixed address moves with its task, so another record may have it, and the kernel may point at this one.
         for (RemoteEntry<PeerRecord> other : joined.peers.values()) {
             if (other.value().getEndpointIp().equals(removed.value().getEndpointIp())) {
@@ -124,6 +128,15 @@ final class RemoteEndpoints {
         RemoteEntry<EndpointRecord> before = joined.records.remove(endpoint);
         joined.invalidateNames();
         bindings.changed(joined, before == null ? null : before.value(), null);
+        // A task that stops in order is disabled first, and closes its connections.
+        if (before != null
+                && (!before.value().getServiceDisabled()
+                        || before.orphaned()
+                        || !reachability.unreachable().isEmpty())) {
+            EndpointRecord record =
+                    before.value().hasStarting() ? before.value().getStarting() : before.value();
+            lost.add(joined, OverlayDnsRecords.backends(joined.network, record).keySet());
+        }
     }
 
     /**

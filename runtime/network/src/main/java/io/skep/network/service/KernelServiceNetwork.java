@@ -138,6 +138,11 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
+    public void resetConnections(String network, Set<InetAddress> peers, Set<InetAddress> absent) {
+        executor.execute(() -> addresses.resetConnections(network, peers, absent));
+    }
+
+    @Override
     public void whenApplied(Runnable work) {
         // The executor is sequential, so earlier changes are applied first.
         executor.execute(work);

@@ -1,11 +1,20 @@
 package io.skep.network.service;
 
+import io.skep.common.Subnet;
 import io.skep.network.kernel.Conntrack;
+import io.skep.network.kernel.HalfOpenConnections;
 import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.network.kernel.TcpConnection;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,10 +53,47 @@ final class NatConnections {
         }
     }
 
+    /** Also resets the clients' side of the TCP connections to this host, because a waiting client sends no packet. */
+    static void reset(NetworkNamespace host, List<Filter> filters) throws IOException {
+        List<TcpConnection> clients = new ArrayList<>();
+        if (!filters.isEmpty()) {
+            try (Netlink socket = host.run(Netlink::openForNetfilter)) {
+                delete(socket, filters, flow -> {
+                    if (flow.established()) {
+                        clients.add(new TcpConnection(
+                                new InetSocketAddress(flow.source(), flow.sourcePort()),
+                                new InetSocketAddress(flow.destination(), flow.port())));
+                    }
+                });
+            }
+        }
+        if (!clients.isEmpty()) {
+            Set<InetAddress> own = NetworkInventory.of(host).addresses().values().stream()
+                    .flatMap(List::stream)
+                    .map(Subnet::address)
+                    .collect(Collectors.toSet());
+            // The others have entered the mesh at another node, which resets them.
+            clients.removeIf(each -> !each.remote().getAddress().isLoopbackAddress()
+                    && !own.contains(each.remote().getAddress()));
+            HalfOpenConnections.probe(host, clients);
+        }
+    }
+
     static void delete(Netlink socket, List<Filter> filters) throws IOException {
+        delete(socket, filters, _ -> {});
+    }
+
+    private static void delete(Netlink socket, List<Filter> filters, Consumer<Conntrack.Flow> onMatch)
+            throws IOException {
         if (!filters.isEmpty()) {
             int family = Netlink.family(filters.getFirst().backend().getAddress());
-            Conntrack.delete(socket, family, flow -> filters.stream().anyMatch(filter -> filter.matches(flow)));
+            Conntrack.delete(socket, family, flow -> {
+                boolean matches = filters.stream().anyMatch(filter -> filter.matches(flow));
+                if (matches) {
+                    onMatch.accept(flow);
+                }
+                return matches;
+            });
         }
     }
 }

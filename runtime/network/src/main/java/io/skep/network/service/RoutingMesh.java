@@ -711,7 +711,7 @@ final class RoutingMesh {
         without(targets, reached).forEach(target -> stale.add(new Filter(null, target)));
         drained.forEach(target -> stale.add(new Filter(null, target, true)));
         targets = reached;
-        NatConnections.delete(host, stale);
+        NatConnections.reset(host, stale);
     }
 
     /** Deletes unreplied conntrack entries for these tasks, so that retransmissions reach another task. */

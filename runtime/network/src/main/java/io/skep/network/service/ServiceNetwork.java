@@ -187,6 +187,13 @@ public interface ServiceNetwork extends AutoCloseable {
      */
     void markUnreachable(@Nullable String network, Set<InetAddress> tasks);
 
+    /**
+     * Resets the containers' TCP connections with some addresses of a network, unless their peer still has them.
+     *
+     * @param absent those of the addresses that no endpoint has
+     */
+    void resetConnections(String network, Set<InetAddress> peers, Set<InetAddress> absent);
+
     /** Runs a callback once all previous changes have been applied to the kernel. */
     void whenApplied(Runnable work);
 

@@ -1,6 +1,7 @@
 package io.skep.network.service;
 
 import io.skep.common.Subnet;
+import io.skep.network.kernel.HalfOpenConnections;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;
@@ -159,6 +160,29 @@ final class VipLoadBalancer {
                             e.getMessage());
                 }
             }));
+        } finally {
+            kernel.unlock();
+        }
+    }
+
+    /** See {@link ServiceNetwork#resetConnections}. Handles both address families. */
+    void resetConnections(String network, Set<InetAddress> peers, Set<InetAddress> absent) {
+        kernel.lock();
+        try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
+            containers.forEach((container, attached) -> {
+                if (attached.attachment.networks().contains(network)) {
+                    each.execute(() -> {
+                        try {
+                            HalfOpenConnections.reset(attached.attachment.namespace(), peers, absent);
+                        } catch (IOException e) {
+                            LOG.warn(
+                                    "load balancer: failed to reset the connections to lost tasks in container {}: {}",
+                                    container,
+                                    e.getMessage());
+                        }
+                    });
+                }
+            });
         } finally {
             kernel.unlock();
         }

@@ -416,6 +416,24 @@ final class ClusterNetworksTest {
     }
 
     @Test
+    void resetsTheConnectionsWithALostHostUnlessItsAddressIsInUseAgain() throws IOException {
+        InetAddress hostOfOther = Subnet.address("192.0.2.2");
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+        one.join(WEB, endpoint("x", "10.0.1.2/24"), container("x"));
+        other.join(WEB, endpoint("y", "10.0.1.3/24"), container("y"));
+        other.announce(WEB.id(), "y", task("y", null));
+        other.join(WEB, endpoint("fixed", "10.0.1.4/24"), container("fixed"));
+        until(() -> asked.getOrDefault(hostOfOther, 0) > 1);
+
+        hub.kill(hostOfOther);
+        one.join(WEB, endpoint("moved", "10.0.1.4/24"), container("moved"));
+        dead.add(hostOfOther);
+
+        until(() -> servicesOfOne.reset.equals(Set.of(VIRTUAL, Subnet.address("10.0.1.3"))));
+    }
+
+    @Test
     void tasksOutliveTheirDaemonButNotTheirHost() throws IOException {
         InetAddress hostOfOther = Subnet.address("192.0.2.2");
         one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));

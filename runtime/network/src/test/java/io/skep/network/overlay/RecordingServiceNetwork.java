@@ -24,6 +24,7 @@ final class RecordingServiceNetwork implements ServiceNetwork {
     final Map<String, Set<List<Port>>> ports = new ConcurrentHashMap<>();
     final Set<String> attached = ConcurrentHashMap.newKeySet();
     final Set<InetAddress> silent = ConcurrentHashMap.newKeySet();
+    final Set<InetAddress> reset = ConcurrentHashMap.newKeySet();
     volatile Set<InetAddress> peers = Set.of();
     volatile boolean inIngress;
 
@@ -96,6 +97,11 @@ final class RecordingServiceNetwork implements ServiceNetwork {
     @Override
     public void compare(NftablesComparison comparison) {
         // The fake has no kernel state.
+    }
+
+    @Override
+    public void resetConnections(String network, Set<InetAddress> probed, Set<InetAddress> absent) {
+        reset.addAll(absent);
     }
 
     @Override

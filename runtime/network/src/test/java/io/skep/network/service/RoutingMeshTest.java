@@ -468,6 +468,20 @@ final class RoutingMeshTest {
     }
 
     @Test
+    void clientsThatWaitForALostTaskAreReset() throws IOException {
+        ProxyBackend backend = proxyToB(80);
+        try (Connection outside = machines.connect("client", "10.0.0.1", 8080);
+                Connection container = machines.connect("task-a", "10.0.0.1", 8080);
+                Connection proxy = machines.connect("a", backend.address().getHostAddress(), 80)) {
+            machines.run("b", "ip link set eth0 down");
+            a.unpublish("s1");
+            for (Connection each : List.of(outside, container, proxy)) {
+                assertThatThrownBy(each::read).hasMessage("Connection reset");
+            }
+        }
+    }
+
+    @Test
     void noPacketMissesNatWhileTasksChange() throws Exception {
         a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
         try (NatProbe probe = new NatProbe(machines, "client", "a", "10.0.0.1", 8080)) {

@@ -166,6 +166,11 @@ final class TestNamespaces implements AutoCloseable {
             this.first = in.readLine();
         }
 
+        /** Waits for a line without sending anything. */
+        String read() throws IOException {
+            return in.readLine();
+        }
+
         String exchange(String line) throws IOException {
             socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
             return in.readLine();

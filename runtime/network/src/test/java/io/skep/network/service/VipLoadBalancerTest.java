@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,6 +24,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -126,6 +129,56 @@ final class VipLoadBalancerTest {
             next.attach("client", new Attachment(machines.get("client"), Set.of("net"), null, List.of()));
             assertThat(ask(4)).containsOnlyKeys("task3 10.9.0.2");
             assertThat(connection.exchange("and still")).isEqualTo("and still");
+        }
+    }
+
+    private static Set<InetAddress> ips(String... texts) {
+        return Stream.of(texts).map(InetAddress::ofLiteral).collect(Collectors.toSet());
+    }
+
+    @Test
+    void resetsOnlyTheConnectionsThatWaitForALostTask() throws IOException {
+        machines.run("client", "ip address add fd00:9::2/64 dev eth0 nodad");
+        machines.run("task1", "ip address add fd00:9::11/64 dev eth0 nodad");
+        tasks(task(1, true));
+        attach("client");
+        try (Connection balanced = machines.connect("client", SERVICE, 80);
+                Connection direct = machines.connect("client", "10.9.0.11", 80);
+                Connection ipv6 = machines.connect("client", "fd00:9::11", 80);
+                Connection returned = machines.connect("client", "10.9.0.13", 80)) {
+            machines.run("task1", "ip link set eth0 down");
+            tasks(task(2, true));
+            try (Connection healthy = machines.connect("client", SERVICE, 80)) {
+                addresses.resetConnections(
+                        "net",
+                        ips(SERVICE, "10.9.0.11", "fd00:9::11", "10.9.0.13"),
+                        ips(SERVICE, "10.9.0.11", "fd00:9::11"));
+
+                for (Connection each : List.of(balanced, direct, ipv6)) {
+                    assertThatThrownBy(each::read).hasMessage("Connection reset");
+                }
+                assertThat(healthy.exchange("still there")).isEqualTo("still there");
+                assertThat(returned.exchange("still there")).isEqualTo("still there");
+            }
+        }
+        assertThat(machines.run("client", "nft list tables")).isEqualTo("table ip skep_services\n");
+    }
+
+    @Test
+    void resetsBothDirectionsWhenTheLastTaskIsLost() throws IOException {
+        tasks(task(1, true));
+        attach("client");
+        try (ServerSocket server = machines.get("client").run(() -> new ServerSocket(5432));
+                Socket _ = machines.get("task1").run(() -> new Socket(InetAddress.ofLiteral("10.9.0.2"), 5432));
+                Socket inbound = server.accept();
+                Connection outbound = machines.connect("client", SERVICE, 80)) {
+            inbound.setSoTimeout(5000);
+            machines.run("task1", "ip link set eth0 down");
+            addresses.remove("net", InetAddress.ofLiteral(SERVICE));
+            addresses.resetConnections("net", ips(SERVICE, "10.9.0.11"), ips(SERVICE, "10.9.0.11"));
+
+            assertThatThrownBy(outbound::read).hasMessage("Connection reset");
+            assertThatThrownBy(inbound.getInputStream()::read).hasMessage("Connection reset");
         }
     }
 

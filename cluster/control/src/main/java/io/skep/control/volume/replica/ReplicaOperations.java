@@ -165,6 +165,7 @@ public final class ReplicaOperations {
                 current && pair.getState() == State.IN_SYNC && Switchover.awaitsDemotion(volume)
                         ? Replicas.with(volume, next -> next.setReleased(true))
                         : null;
+            case STOPPING -> current ? Replicas.with(volume, next -> next.setStoppingEpoch(pair.getEpoch())) : null;
             case UNAVAILABLE -> current ? Replicas.with(volume, next -> next.setPrimaryUnavailable(true)) : null;
             case PRIMARY_OUTDATED -> outdatePrimary(volume, seen, now);
             case FENCED, STANDBY_OUTDATED, UNRECOGNIZED -> null;
@@ -199,7 +200,7 @@ public final class ReplicaOperations {
             case STANDBY_OUTDATED ->
                 current && Replicas.isInSync(volume) ? Replicas.enter(volume, State.ALONE, now) : null;
             case PRIMARY_OUTDATED -> outdatePrimary(volume, seen, now);
-            case ALONE, SYNCING, IN_SYNC, DEMOTED, UNAVAILABLE, UNRECOGNIZED -> null;
+            case ALONE, SYNCING, IN_SYNC, DEMOTED, UNAVAILABLE, STOPPING, UNRECOGNIZED -> null;
         };
     }
 

@@ -94,7 +94,7 @@ final class EngineVolumeOperator implements VolumeOperator {
             case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
             case RENAME -> new VolumeRenamer(operation, volumes, users);
             case REPLICA -> new ReplicaConverter(operation, replicas, passes(operation, context));
-            case KIND_NOT_SET ->
+            case PERIODIC, KIND_NOT_SET ->
                 () -> {
                     throw new IOException("this Skep version does not support the operation; upgrade the node");
                 };

@@ -165,7 +165,7 @@ public final class CommandHandler {
             case CHANGE_STACK_UPDATE -> stackUpdates.execute(transaction, now, command);
             case UPDATE_IMAGE_WATCHES -> ImageWatchCommands.execute(transaction, now, command, stackUpdates);
             case UPDATE_FOLLOWED_STACKS -> FollowedStackCommands.execute(transaction, now, command);
-            case KIND_NOT_SET ->
+            case CHANGE_STACK_PROTECTION, KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,
                         "the leader does not support this command; run the same Skep version on all managers");

@@ -211,6 +211,7 @@ public final class FeatureGate {
                     CHANGE_MANAGER,
                     COMPLETE_CERTIFICATE,
                     INIT_CLUSTER,
+                    CHANGE_STACK_PROTECTION,
                     KIND_NOT_SET -> null;
         };
         return feature != null && feature.level() > FeatureLevel.inUse(state) ? feature : null;

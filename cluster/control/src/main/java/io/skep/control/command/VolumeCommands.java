@@ -81,7 +81,7 @@ final class VolumeCommands {
             case RENAME -> {
                 return CommandResults.ofId(VolumeRenames.start(transaction, now, command.getRename(), ids));
             }
-            case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
+            case PERIODIC, REPAIR_FROM, CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
         return CommandResults.ofId(command.getName());
     }

@@ -2,6 +2,7 @@ package io.skep.apitypes.balance;
 
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import java.util.List;
 
 /** Rebalancing and drains. */
 public final class BalanceRoutes {
@@ -40,6 +41,10 @@ public final class BalanceRoutes {
                     "GET", "/skep/loss-preview")
             .withQuery(LossForecast.Query.class)
             .returns(LossForecast.class);
+
+    /** Returns for each app whether it would survive the loss of a node. */
+    public static final ApiRoute<None, None, List<AppVerdict>> VERDICTS =
+            ApiRoute.of("GET", "/skep/verdicts").returnsList(AppVerdict.class);
 
     private BalanceRoutes() {}
 }

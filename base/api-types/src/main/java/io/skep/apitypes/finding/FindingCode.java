@@ -318,6 +318,34 @@ public enum FindingCode {
     REPLICATION_ARCHITECTURE(Category.DATA),
     /** A node keeps an earlier replica, which no task uses. */
     REPLICA_UNUSED(Category.DATA),
+    /** The file system of a replicated volume has errors. */
+    REPLICA_DAMAGED(Category.DATA),
+    /** A replicated volume is full, or cannot grow. */
+    REPLICA_FULL(Category.DATA),
+    /** A comparison found that the two replicas of a volume differ. */
+    REPLICAS_DIFFER(Category.DATA),
+    /** Some data of an app is on only one node. */
+    APP_UNPROTECTED(Category.DATA),
+    /** An app's data has a second copy, but the app is not known to survive the loss of a node. */
+    APP_WOULD_WAIT(Category.DATA),
+    /** A standby has found that it could not start a task. */
+    STANDBY_NOT_READY(Category.DATA),
+    /** The last pass of a periodic copy failed, or no node can be its standby. */
+    PERIODIC_COPY_FAILED(Category.DATA),
+    /** A periodic copy is much older than its interval. */
+    PERIODIC_COPY_OVERDUE(Category.DATA),
+    /** A periodic copy is not refreshed, because its source is missing or has been emptied. */
+    PERIODIC_COPY_REFUSED(Category.DATA),
+    /** A node keeps a periodic copy of data that has been replaced since. */
+    PERIODIC_COPY_UNUSED(Category.DATA),
+    /** The node of periodically copied data is down, and the failover needs a command. */
+    FAILOVER_AWAITS_COMMAND(Category.DATA),
+    /** The node of periodically copied data is down, and the standby cannot take over. */
+    FAILOVER_BLOCKED(Category.DATA),
+    /** Data has failed over, and has not been taken back to its node. */
+    APP_AWAY_FROM_HOME(Category.DATA),
+    /** A node keeps files that a failover has left behind or set aside. */
+    FAILOVER_FILES_KEPT(Category.DATA),
 
     /** A backup or the maintenance of its repository failed. */
     BACKUP_FAILED(Category.BACKUP),
@@ -399,6 +427,8 @@ public enum FindingCode {
     HOST_DRBD_VERSION(Category.HOST),
     /** The package drbd-utils is not installed. */
     HOST_DRBD_TOOLS_MISSING(Category.HOST),
+    /** DRBD is installed, but cannot create a device, as with a page size of 16 KiB. */
+    HOST_DRBD_UNUSABLE(Category.HOST),
     /** The data root is on an SD card, which slows replicated volumes. */
     HOST_REPLICAS_ON_SD_CARD(Category.HOST),
     /** The node uses Wi-Fi, which slows replicated volumes. */

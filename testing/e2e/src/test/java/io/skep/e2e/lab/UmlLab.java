@@ -10,6 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -29,16 +31,36 @@ public final class UmlLab implements AutoCloseable {
     private final LabLogs.Source diagnostics;
 
     /**
+     * What distinguishes a guest.
+     *
+     * @param fileSystem of {@code /var/lib}: ext4, xfs or btrfs
+     * @param tools the Debian release of its e2fsprogs and drbd-utils, or "host"
+     * @param hasDrbd whether its kernel has the module
+     */
+    public record Guest(String fileSystem, int sectorBytes, String tools, boolean hasDrbd) {
+        public static final Guest PLAIN = new Guest("ext4", 512, "host", true);
+
+        private String description() {
+            return fileSystem + " " + sectorBytes + " " + tools + (hasDrbd ? " drbd" : " no-drbd");
+        }
+    }
+
+    /** Boots equal guests. */
+    public UmlLab(String prefix, int guests, boolean forSkep, Path... shared) {
+        this(prefix, Collections.nCopies(guests, Guest.PLAIN), forSkep, shared);
+    }
+
+    /**
      * Boots the guests, which can read the source tree and the JDK.
      *
      * @param forSkep whether they need the memory and the kernel modules for {@code skepd}
      * @param shared further directories that they can read
      */
-    public UmlLab(String prefix, int guests, boolean forSkep, Path... shared) {
+    public UmlLab(String prefix, List<Guest> guests, boolean forSkep, Path... shared) {
         Path kit = CACHE.resolve(forSkep ? "uml-kit" : "uml-kernel");
         this.prefix = prefix;
         this.state = Path.of("/var/tmp/skep-e2e-" + prefix);
-        this.environment = Map.of(
+        this.environment = new HashMap<>(Map.of(
                 "UML_STATE", state.toString(),
                 "UML_PREFIX", prefix,
                 "UML_KIT", kit.toString(),
@@ -47,7 +69,10 @@ public final class UmlLab implements AutoCloseable {
                         Stream.concat(Stream.of(HOME, Path.of(System.getProperty("java.home"))), Stream.of(shared))
                                 .map(Path::toString)
                                 .distinct()
-                                .collect(Collectors.joining(":")));
+                                .collect(Collectors.joining(":"))));
+        for (int guest = 1; guest <= guests.size(); guest++) {
+            environment.put("UML_GUEST_" + guest, guests.get(guest - 1).description());
+        }
         Shell.run(
                         Duration.ofMinutes(30),
                         Map.of(),
@@ -56,7 +81,7 @@ public final class UmlLab implements AutoCloseable {
         run("down").expect();
         this.diagnostics = LabLogs.register(this::logs);
         try {
-            control("up", guests);
+            control("up", guests.size());
         } catch (AssertionError e) {
             close();
             throw e;

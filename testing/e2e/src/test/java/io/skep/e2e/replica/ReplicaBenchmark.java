@@ -5,6 +5,7 @@ import io.skep.e2e.replica.ReplicaCluster.Pair;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -28,14 +29,51 @@ final class ReplicaBenchmark {
     public static void main(String[] arguments) {
         try (ReplicaCluster cluster = new ReplicaCluster("rb", List.of(Database.POSTGRES))) {
             cluster.form();
-            cluster.deploy(1, "replicated", "1", "").expect();
             ReplicaBenchmark benchmark = new ReplicaBenchmark(cluster);
-            if (!List.of(arguments).contains("memory")) {
+            Predicate<String> wanted =
+                    part -> arguments.length == 0 || List.of(arguments).contains(part);
+            if (wanted.test("new")) {
+                benchmark.measureNewVolumes();
+            }
+            cluster.omitSizeLabel(Database.POSTGRES);
+            cluster.deploy(1, "replicated", "1", "").expect();
+            if (wanted.test("rates")) {
                 benchmark.compareRates();
+            }
+            if (wanted.test("gaps")) {
                 benchmark.measureGaps();
             }
-            benchmark.measureMemory();
+            if (wanted.test("memory")) {
+                benchmark.measureMemory();
+            }
         }
+    }
+
+    private void measureNewVolumes() {
+        for (int round = 0; round < ROUNDS; round++) {
+            String name = "new" + round;
+            List<Long> before =
+                    ReplicaCluster.GUESTS.stream().map(this::usedMebibytes).toList();
+            long start = System.nanoTime();
+            cluster.docker(
+                            1,
+                            "service create -d --no-resolve-image --stop-signal KILL --name " + name + " --mount src="
+                                    + name
+                                    + ",dst=/data,volume-label=io.skep.volume=replicated ledger:1 /busybox sleep 9999")
+                    .expect();
+            Pair pair = cluster.awaitSync(name);
+            System.out.printf(
+                    "new volume: in sync after %.1f s; %d MiB on the primary, %d MiB on the standby%n",
+                    (System.nanoTime() - start) / 1e9,
+                    usedMebibytes(pair.primary()) - before.get(pair.primary() - 1),
+                    usedMebibytes(pair.standby()) - before.get(pair.standby() - 1));
+        }
+    }
+
+    private long usedMebibytes(int guest) {
+        return Long.parseLong(cluster.lab
+                .shell(guest, "sync; df -m --output=used /var/lib | tail -n 1")
+                .expect());
     }
 
     private void compareRates() {

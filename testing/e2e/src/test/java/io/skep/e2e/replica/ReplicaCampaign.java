@@ -1,13 +1,13 @@
 package io.skep.e2e.replica;
 
+import static io.skep.e2e.replica.GuestCampaign.log;
+
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.replica.ReplicaCluster.Pair;
 import io.skep.e2e.replica.ReplicaFaults.Fault;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -20,13 +20,13 @@ import java.util.stream.Stream;
  * Runs PostgreSQL, MariaDB and SQLite on replicated volumes through faults. No acknowledged row may be lost, and a
  * single fault may stop the writes only briefly. {@code bin/replica-faults} runs it.
  */
-final class ReplicaCampaign {
+final class ReplicaCampaign implements GuestCampaign.Player<ReplicaCampaign.Round> {
     private static final int FAULT_SECONDS_MIN = 10;
     private static final int FAULT_SECONDS_MAX = 25;
     private static final int ROUNDS_PER_ACTIVITY = 5;
 
     /** What the volume is doing when the fault happens. */
-    private enum Activity {
+    enum Activity {
         IDLE,
         RESYNC,
         CONVERSION,
@@ -34,7 +34,7 @@ final class ReplicaCampaign {
         BAD_UPDATE
     }
 
-    private record Round(Activity activity, Fault fault) {
+    record Round(Activity activity, Fault fault) {
         static Round parse(String text) {
             String[] parts = text.toUpperCase(Locale.ROOT).replace('-', '_').split(":", 2);
             return new Round(
@@ -73,26 +73,19 @@ final class ReplicaCampaign {
                         ? Stream.of(arguments).skip(3).map(Round::parse).toList()
                         : plan(random));
         log("seed " + arguments[1]);
-        Duration left = Duration.ofSeconds(Long.parseLong(arguments[0]));
-        List<Round> failed = new ArrayList<>();
-        int planned = rounds.size();
-        // A violation leaves the cluster in an unknown state, so the other rounds get a new one.
-        while (left.isPositive() && !rounds.isEmpty()) {
-            try (ReplicaCluster cluster = new ReplicaCluster("rf" + arguments[1], List.of(Database.values()))) {
-                cluster.form();
-                cluster.deploy(1, "replicated", "0", "").expect();
-                Instant start = Instant.now();
-                failed.addAll(new ReplicaCampaign(cluster, random).run(rounds, start.plus(left)));
-                left = left.minus(Duration.between(start, Instant.now()));
-                Path directory = Files.createDirectories(Path.of(arguments[2], "round-" + (planned - rounds.size())));
-                for (int guest : ReplicaCluster.GUESTS) {
-                    Files.writeString(directory.resolve("guest" + guest + ".log"), cluster.lab.console(guest));
-                }
-            }
-        }
-        log((planned - rounds.size()) + " rounds, " + failed.size() + " failed " + failed + "; the logs are in "
-                + arguments[2]);
-        System.exit(failed.isEmpty() ? 0 : 1);
+        boolean passed = new GuestCampaign<>(
+                        () -> new ReplicaCluster("rf" + arguments[1], List.of(Database.values())),
+                        cluster -> setUp(cluster, random))
+                .run(rounds.iterator(), Duration.ofSeconds(Long.parseLong(arguments[0])), Path.of(arguments[2]));
+        System.exit(passed ? 0 : 1);
+    }
+
+    private static ReplicaCampaign setUp(ReplicaCluster cluster, Random random) {
+        cluster.omitSizeLabel(Database.POSTGRES);
+        cluster.deploy(1, "replicated", "0", "").expect();
+        ReplicaCampaign campaign = new ReplicaCampaign(cluster, random);
+        campaign.verify();
+        return campaign;
     }
 
     /** Each pass has every fault alone, and a sample of them during each activity. */
@@ -113,31 +106,22 @@ final class ReplicaCampaign {
         return rounds;
     }
 
-    /** Takes rounds from the list until the time ends or one fails, and returns that one. */
-    private List<Round> run(List<Round> rounds, Instant end) throws InterruptedException {
-        Round round = rounds.getFirst();
+    @Override
+    public void play(Round round) throws InterruptedException {
         try {
+            play(round, writers.get(random.nextInt(writers.size())));
             verify();
-            while (!rounds.isEmpty() && Instant.now().isBefore(end)) {
-                round = rounds.removeFirst();
-                play(round, writers.get(random.nextInt(writers.size())));
-                verify();
-            }
-            return List.of();
         } catch (AssertionError e) {
-            log("FOUND in " + round + ": " + e.getMessage());
             cluster.databases.forEach(
                     database -> log(cluster.pair(1, database.fullName()).toString()));
-            return List.of(round);
-        } finally {
-            writers.forEach(RowWriter::close);
+            throw e;
         }
     }
 
     private void play(Round round, RowWriter writer) throws InterruptedException {
         String volume = writer.database.fullName();
         Pair pair = cluster.awaitSync(volume);
-        log(round + " on " + volume + ", primary " + pair.primary() + ", standby " + pair.standby());
+        log("  on " + volume + ", primary " + pair.primary() + ", standby " + pair.standby());
         switch (round.activity()) {
             case IDLE -> survive(round.fault(), pair, writer);
             case RESYNC -> {
@@ -206,11 +190,7 @@ final class ReplicaCampaign {
             writer.verify();
             var _ = cluster.awaitSync(writer.database.fullName());
         }
-        for (int guest : ReplicaCluster.GUESTS) {
-            if (cluster.lab.console(guest).contains("Split-Brain")) {
-                throw new AssertionError("DRBD on guest " + guest + " reports a split brain");
-            }
-        }
+        cluster.requireNoSplitBrain();
         log("  whole; rows and longest gap: "
                 + writers.stream()
                         .map(writer -> "%s %d, %d s"
@@ -221,7 +201,8 @@ final class ReplicaCampaign {
                         .collect(Collectors.joining("; ")));
     }
 
-    static void log(String line) {
-        System.out.println(Instant.now().toString().substring(11, 19) + " " + line);
+    @Override
+    public void close() {
+        writers.forEach(RowWriter::close);
     }
 }

@@ -11,8 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Three managers, each on a kernel of its own, with a stack of databases. */
@@ -27,6 +29,7 @@ final class ReplicaCluster implements AutoCloseable {
     final List<Database> databases;
 
     private final Path release;
+    private final Set<Database> sparse = EnumSet.noneOf(Database.class);
 
     /** The state of a volume's replication. The nodes are numbers of guests, or 0. */
     record Pair(String state, int primary, int standby, long sizeBytes, String message) {
@@ -48,13 +51,27 @@ final class ReplicaCluster implements AutoCloseable {
         this.databases = databases;
     }
 
+    /** Takes booted guests, for another stack than the databases. */
+    ReplicaCluster(UmlLab lab) {
+        this.lab = lab;
+        this.release = UmlLab.HOME;
+        this.databases = List.of();
+    }
+
+    /** Makes later deployments give a database a sparse volume, instead of a preallocated one. */
+    void omitSizeLabel(Database database) {
+        sparse.add(database);
+    }
+
     void form() {
         for (int guest : GUESTS) {
             install(guest, release);
         }
         for (int guest : GUESTS) {
             awaitDaemon(guest);
-            docker(guest, "import " + PROGRAMS + "/image.tar ledger:1").expect();
+            if (!databases.isEmpty()) {
+                docker(guest, "import " + PROGRAMS + "/image.tar ledger:1").expect();
+            }
         }
         docker(1, "swarm init --advertise-addr " + lab.address(1)).expect();
         String token = docker(1, "swarm join-token -q manager").expect();
@@ -138,8 +155,8 @@ final class ReplicaCluster implements AutoCloseable {
                             PROGRAMS,
                             DATA)
                     .indent(2));
-            volumes.append("  %s: {labels: {io.skep.volume: %s, io.skep.volume.size: 128M}}\n"
-                    .formatted(database.key(), kind));
+            volumes.append("  %s: {labels: {io.skep.volume: %s%s}}\n"
+                    .formatted(database.key(), kind, sparse.contains(database) ? "" : ", io.skep.volume.size: 128M"));
         }
         try {
             Path file = Files.writeString(lab.state().resolve("compose.yaml"), services.append(volumes));
@@ -183,7 +200,8 @@ final class ReplicaCluster implements AutoCloseable {
         }
     }
 
-    private int number(String name) {
+    /** Returns the guest with a name, or 0. */
+    int number(String name) {
         return GUESTS.stream()
                 .filter(guest -> lab.name(guest).equals(name))
                 .findFirst()
@@ -192,6 +210,14 @@ final class ReplicaCluster implements AutoCloseable {
 
     Pair awaitSync(String volume) {
         return Await.untilMatches(volume + " is in sync", SETTLED, () -> pair(1, volume), Pair::isInSync);
+    }
+
+    void requireNoSplitBrain() {
+        for (int guest : GUESTS) {
+            if (lab.console(guest).contains("Split-Brain")) {
+                throw new AssertionError("DRBD on guest " + guest + " reports a split brain");
+            }
+        }
     }
 
     @Override

@@ -49,13 +49,16 @@ final class ChangeFinder {
         /** A pass during which nothing writes. */
         QUIET_PASS,
         /** Only detecting writes, for which access times do not count. */
-        WRITES
+        WRITES,
+        /** Like {@link #LIVE_PASS}, but it finds nothing unless there was a write. */
+        REFRESH
     }
 
     private final TreeStamps stamps;
     private final SortedMap<String, Path> roots;
     private final Purpose purpose;
     private final AtomicInteger nextBatch = new AtomicInteger();
+    private final BitSet missing = new BitSet();
 
     ChangeFinder(TreeStamps stamps, SortedMap<String, Path> roots, Purpose purpose) {
         this.stamps = stamps;
@@ -66,11 +69,23 @@ final class ChangeFinder {
     static boolean supports(Collection<Path> roots) throws IOException {
         for (Path root : roots) {
             if (!Files.isDirectory(root)
-                    || !FILE_SYSTEMS.contains(Files.getFileStore(root).type())) {
+                    || !hasExactTimes(Files.getFileStore(root).type())) {
                 return false;
             }
         }
         return true;
+    }
+
+    static boolean hasExactTimes(String fileSystemType) {
+        return FILE_SYSTEMS.contains(fileSystemType);
+    }
+
+    /** Returns the indexes of the stable entries whose paths no longer exist. It works on any file system. */
+    BitSet missing() throws IOException {
+        if (nextBatch.get() == 0 && stamps.anyStable()) {
+            var _ = search();
+        }
+        return missing;
     }
 
     /** Returns the indexes of the entries that may have changed, and of the directories above them. */
@@ -82,7 +97,10 @@ final class ChangeFinder {
         }
         List<Search> searches = search();
         // A pass finds the first name of a file only if it visits all of its names.
-        boolean withLinks = purpose == Purpose.LIVE_PASS || searches.stream().anyMatch(search -> search.linkChanged);
+        boolean withLinks = purpose == Purpose.LIVE_PASS
+                || searches.stream()
+                        .anyMatch(
+                                search -> purpose == Purpose.REFRESH ? !search.changed.isEmpty() : search.linkChanged);
         for (Search search : searches) {
             changed.or(search.changed);
             if (withLinks) {
@@ -103,6 +121,7 @@ final class ChangeFinder {
             for (Future<Search> search : executor.invokeAll(
                     Stream.generate(Search::new).limit(threads).toList())) {
                 searches.add(search.get());
+                missing.or(searches.getLast().absent);
             }
             return searches;
         } catch (InterruptedException e) {
@@ -131,6 +150,7 @@ final class ChangeFinder {
     private final class Search implements Callable<Search> {
         private final BitSet changed = new BitSet();
         private final BitSet links = new BitSet();
+        private final BitSet absent = new BitSet();
         private final List<Level> path = new ArrayList<>();
         private boolean linkChanged;
 
@@ -177,17 +197,26 @@ final class ChangeFinder {
         }
 
         private boolean isUnchanged(Stamp stamp, StatusProbe probe) {
+            if (stamp.changedNanos() == 0) {
+                return false;
+            } else if (!read(stamp, probe)) {
+                absent.set(path.getLast().index, stamp.depth() > 0);
+                return false;
+            }
+            return probe.inode() == stamp.inode()
+                    && probe.changedNanos() == stamp.changedNanos()
+                    && (purpose == Purpose.WRITES
+                            || purpose == Purpose.REFRESH
+                            || (probe.accessedSeconds() == stamp.accessedSeconds()
+                                    && probe.accessedNanos() == stamp.accessedNanos()));
+        }
+
+        private boolean read(Stamp stamp, StatusProbe probe) {
             try {
-                return stamp.changedNanos() != 0
-                        && (stamp.depth() == 0
-                                ? probe.read(open(0), new byte[] {'.'})
-                                : probe.read(
-                                        open(stamp.depth() - 1), stamp.name().toByteArray()))
-                        && probe.inode() == stamp.inode()
-                        && probe.changedNanos() == stamp.changedNanos()
-                        && (purpose == Purpose.WRITES
-                                || (probe.accessedSeconds() == stamp.accessedSeconds()
-                                        && probe.accessedNanos() == stamp.accessedNanos()));
+                // A stamp omits a name that is too long for the probe.
+                return (stamp.depth() == 0 || stamp.name().isEmpty())
+                        ? probe.read(open(0), new byte[] {'.'})
+                        : probe.read(open(stamp.depth() - 1), stamp.name().toByteArray());
             } catch (LinuxException e) {
                 // Its directory is gone, or the pass will report the error.
                 return false;

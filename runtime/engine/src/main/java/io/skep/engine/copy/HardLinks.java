@@ -30,12 +30,17 @@ final class HardLinks implements Closeable {
     /** Returns the path under which an inode was added, or null. */
     @Nullable
     ByteString find(FileStatus file) throws IOException {
-        long next = read(bucket(file), Long.BYTES).getLong();
+        return find(file.fileSystem(), file.inode());
+    }
+
+    @Nullable
+    ByteString find(long fileSystem, long inode) throws IOException {
+        long next = read(bucket(inode), Long.BYTES).getLong();
         while (next != 0) {
             long at = next;
             ByteBuffer header = read(at, HEADER_BYTES);
             next = header.getLong();
-            if (header.getLong() == file.fileSystem() && header.getLong() == file.inode()) {
+            if (header.getLong() == fileSystem && header.getLong() == inode) {
                 return ByteString.copyFrom(read(at + HEADER_BYTES, header.getInt()));
             }
         }
@@ -43,19 +48,23 @@ final class HardLinks implements Closeable {
     }
 
     void add(FileStatus file, ByteString path) throws IOException {
+        add(file.fileSystem(), file.inode(), path);
+    }
+
+    void add(long fileSystem, long inode, ByteString path) throws IOException {
         ByteBuffer link = ByteBuffer.allocate(HEADER_BYTES + path.size())
-                .putLong(read(bucket(file), Long.BYTES).getLong())
-                .putLong(file.fileSystem())
-                .putLong(file.inode())
+                .putLong(read(bucket(inode), Long.BYTES).getLong())
+                .putLong(fileSystem)
+                .putLong(inode)
                 .putInt(path.size());
         path.copyTo(link);
         write(end, link.array());
-        write(bucket(file), ByteBuffer.allocate(Long.BYTES).putLong(end).array());
+        write(bucket(inode), ByteBuffer.allocate(Long.BYTES).putLong(end).array());
         end += link.capacity();
     }
 
-    private static long bucket(FileStatus file) {
-        return Long.remainderUnsigned(file.inode(), BUCKETS - 3) * Long.BYTES;
+    private static long bucket(long inode) {
+        return Long.remainderUnsigned(inode, BUCKETS - 3) * Long.BYTES;
     }
 
     private ByteBuffer read(long offset, int length) throws IOException {

@@ -11,6 +11,7 @@ final class RecordOutput {
 
     private final OutputStream out;
     private final CodedOutputStream coded;
+    private long writtenBytes;
 
     RecordOutput(OutputStream out) {
         this.out = out;
@@ -19,10 +20,16 @@ final class RecordOutput {
 
     void write(MessageLite message) throws IOException {
         coded.writeMessageNoTag(message);
+        writtenBytes += CodedOutputStream.computeMessageSizeNoTag(message);
     }
 
     void writeRaw(byte[] bytes, int offset, int length) throws IOException {
         coded.writeRawBytes(bytes, offset, length);
+        writtenBytes += length;
+    }
+
+    long writtenBytes() {
+        return writtenBytes;
     }
 
     void flush() throws IOException {

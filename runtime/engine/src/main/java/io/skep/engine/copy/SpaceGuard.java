@@ -33,8 +33,16 @@ final class SpaceGuard {
         }
     }
 
+    boolean fits(long bytes) throws IOException {
+        return bytes <= disk.getUsableSpace() - reserve();
+    }
+
+    private long reserve() throws IOException {
+        return Math.min(RESERVE_BYTES_MAX, disk.getTotalSpace() / 20);
+    }
+
     void require(long bytes) throws IOException {
-        long reserve = Math.min(RESERVE_BYTES_MAX, disk.getTotalSpace() / 20);
+        long reserve = reserve();
         long free = disk.getUsableSpace();
         if (bytes > free - reserve) {
             throw new SpaceShortageException(bytes, reserve, free, advice);

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.skep.common.Digests;
 import io.skep.engine.copy.TreeStamps.Stamp;
+import io.skep.engine.record.StoredManifest;
 import io.skep.engine.record.TreeBlock;
 import io.skep.engine.record.TreeEntry;
 import io.skep.engine.record.TreeRecord;
@@ -17,31 +18,89 @@ import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.Objects;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries and block hashes of a tree, in a temporary file. It is written once and then read sequentially, so its
- * memory does not depend on the size of the tree.
+ * The entries and block hashes of a tree, in a file. It is written once and then read sequentially, so its memory does
+ * not depend on the size of the tree.
  *
  * <p>The file holds exactly the bytes that the digest covers, and {@link TreeStamps} holds the rest. Unchanged entries
  * are therefore copied to the next manifest without being parsed.
  */
 final class TreeManifest implements Closeable {
+    static final String ENTRIES = ".entries";
+    static final String STAMPS = ".stamps";
+
     private final RandomAccessFile file;
     private final RecordOutput records;
     private final MessageDigest sha256 = NativeSha256.find().orElseGet(Digests::sha256);
     private final TreeStamps stamps;
+    private final CRC32C checksum = new CRC32C();
+    private StoredManifest stored;
     private long writtenBytes;
 
+    /** Creates a temporary manifest. */
     TreeManifest(Path scratch) throws IOException {
-        file = ScratchFiles.create(scratch);
-        records = new RecordOutput(new DigestOutputStream(Channels.newOutputStream(file.getChannel()), sha256));
+        this(_ -> ScratchFiles.create(scratch), StoredManifest.getDefaultInstance());
+    }
+
+    /** Opens one of a manifest's files. */
+    @FunctionalInterface
+    interface Storage {
+        RandomAccessFile open(String extension) throws IOException;
+    }
+
+    /** @param stored what the files hold already; only an empty manifest can be written */
+    TreeManifest(Storage storage, StoredManifest stored) throws IOException {
+        this.stored = stored;
+        writtenBytes = stored.getBytes();
+        file = storage.open(ENTRIES);
+        records = new RecordOutput(new DigestOutputStream(
+                new CheckedOutputStream(Channels.newOutputStream(file.getChannel()), checksum), sha256));
         try {
-            stamps = new TreeStamps(scratch);
+            stamps = new TreeStamps(storage.open(STAMPS), stored.getStamps());
         } catch (IOException e) {
             file.close();
             throw e;
         }
+    }
+
+    /** Returns a manifest that stores nothing, and only computes its digest. */
+    static TreeManifest discarding() throws IOException {
+        return new TreeManifest(_ -> new RandomAccessFile("/dev/null", "rw"), StoredManifest.getDefaultInstance());
+    }
+
+    /** Waits until all that has been added is on disk, and updates {@link #stored}. */
+    void sync() throws IOException {
+        records.flush();
+        file.getChannel().force(false);
+        stored = stored.toBuilder()
+                .setBytes(writtenBytes)
+                .setChecksum(checksum.getValue())
+                .setStamps(stamps.sync())
+                .build();
+    }
+
+    StoredManifest stored() {
+        return stored;
+    }
+
+    /** Returns the result of {@link #finish}. */
+    ByteString digest() {
+        return stored.getDigest();
+    }
+
+    /** Returns whether the tree has anything but directories. */
+    boolean hasFiles() throws IOException {
+        Cursor cursor = read();
+        while (cursor.path() != null) {
+            if (TreeScanner.type(cursor.takeEntry()) != FileStatus.TYPE_DIRECTORY) {
+                return true;
+            }
+        }
+        return false;
     }
 
     TreeStamps stamps() {
@@ -77,7 +136,11 @@ final class TreeManifest implements Closeable {
 
     /** @param status null for the entry of another host */
     void add(TreeEntry entry, @Nullable FileStatus status) throws IOException {
-        stamps.add(Stamp.of(entry, status), writtenBytes);
+        addStamped(entry, Stamp.of(entry, status));
+    }
+
+    void addStamped(TreeEntry entry, Stamp stamp) throws IOException {
+        stamps.add(stamp, writtenBytes);
         write(verified(entry));
     }
 
@@ -101,16 +164,19 @@ final class TreeManifest implements Closeable {
     ByteString finish() throws IOException {
         stamps.flush();
         records.flush();
-        ByteString digest = ByteString.copyFrom(sha256.digest());
-        records.write(TreeRecord.getDefaultInstance());
-        records.flush();
-        return digest;
+        stored = stored.toBuilder()
+                .setDigest(ByteString.copyFrom(sha256.digest()))
+                .build();
+        return digest();
     }
 
-    /** Starts reading from the beginning. Earlier cursors become invalid. */
     Cursor read() throws IOException {
-        file.seek(0);
-        return new Cursor(new RecordInput(Channels.newInputStream(file.getChannel())));
+        return new Cursor(stamps.read());
+    }
+
+    /** Starts at an entry; see {@link TreeStamps#read(int, long)}. */
+    Cursor read(int index, long stampPosition) throws IOException {
+        return new Cursor(stamps.read(index, stampPosition));
     }
 
     /** Describes the first difference between the manifests of a tree and its copy. */
@@ -150,15 +216,22 @@ final class TreeManifest implements Closeable {
 
     /** A position in a manifest: at an entry, at a block of the last entry, or at the end. */
     final class Cursor {
-        private final TreeStamps.StampReader reader = stamps.read();
+        private final TreeStamps.StampReader reader;
         private final RecordInput in;
         private TreeRecord record = TreeRecord.getDefaultInstance();
         private @Nullable String path;
         private @Nullable Stamp stamp;
 
-        private Cursor(RecordInput in) throws IOException {
-            this.in = in;
-            advance();
+        private Cursor(TreeStamps.StampReader reader) throws IOException {
+            this.reader = reader;
+            stamp = reader.next();
+            in = RecordInput.of(file.getChannel(), reader.offset(), writtenBytes);
+            readRecord();
+        }
+
+        /** Returns the stamp of the entry of {@link #path}. */
+        Stamp stamp() {
+            return Objects.requireNonNull(stamp);
         }
 
         void advance() throws IOException {
@@ -184,7 +257,7 @@ final class TreeManifest implements Closeable {
 
         /** Returns the entry of {@link #path}, and moves to its first block. */
         TreeEntry takeEntry() throws IOException {
-            Stamp local = Objects.requireNonNull(stamp);
+            Stamp local = stamp();
             TreeEntry entry = record.getEntry().toBuilder()
                     .setInode(local.inode())
                     .setChangedNanos(local.changedNanos())

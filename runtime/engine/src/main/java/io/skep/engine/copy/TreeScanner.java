@@ -61,6 +61,11 @@ final class TreeScanner implements Closeable {
     @FunctionalInterface
     interface Stability {
         boolean isStable(FileStatus status, @Nullable OpenFile file) throws IOException;
+
+        /** Returns whether a stable entry, whose mode, size and mtime have stayed the same, need not be read again. */
+        default boolean isUnchanged(TreeEntry old, FileStatus status) {
+            return old.getChangedNanos() == status.changedNanos() && old.getInode() == status.inode();
+        }
     }
 
     private final TreeManifest.Cursor previous;
@@ -75,6 +80,11 @@ final class TreeScanner implements Closeable {
     private final MemorySegment buffer = arena.allocate(BLOCK_BYTES);
     private final byte[] block = new byte[BLOCK_BYTES];
     private BitSet changed = new BitSet();
+    private @Nullable RenamedFiles renamed;
+
+    /** At the target's blocks of the current file: {@link #previous}, unless the file was renamed. */
+    private TreeManifest.Cursor knownBlocks;
+
     private boolean trustsDirectories;
     private long emitted;
     private long bytes;
@@ -89,6 +99,7 @@ final class TreeScanner implements Closeable {
             Consumer<TreeSize> progress)
             throws IOException {
         this.previous = previous.read();
+        this.knownBlocks = this.previous;
         this.previousStamps = previous.stamps();
         this.manifest = manifest;
         this.links = new HardLinks(scratch);
@@ -103,7 +114,20 @@ final class TreeScanner implements Closeable {
      * @param quiet whether nothing writes to the trees meanwhile
      */
     ByteString scan(SortedMap<String, Path> roots, boolean quiet) throws IOException {
-        changed = new ChangeFinder(previousStamps, roots, quiet ? Purpose.QUIET_PASS : Purpose.LIVE_PASS).find();
+        return scan(
+                roots,
+                new ChangeFinder(previousStamps, roots, quiet ? Purpose.QUIET_PASS : Purpose.LIVE_PASS).find(),
+                null);
+    }
+
+    /**
+     * Scans the entries that a {@link ChangeFinder} has found.
+     *
+     * @param renamed null if the target cannot reuse files
+     */
+    ByteString scan(SortedMap<String, Path> roots, BitSet changed, @Nullable RenamedFiles renamed) throws IOException {
+        this.changed = changed;
+        this.renamed = renamed;
         trustsDirectories = ChangeFinder.supports(roots.values());
         TreeWalker.visitRoots(roots, this::visit);
         while (previous.path() != null) {
@@ -215,7 +239,13 @@ final class TreeScanner implements Closeable {
 
     /** Visits anything but a directory; returns false if it has disappeared. */
     private boolean visitFile(Location location, FileStatus status) throws IOException {
-        TreeEntry old = takePrevious(location.path());
+        boolean reusable = renamed != null && seekPrevious(location.path()) && renamed.mayReuse(previous.index());
+        TreeEntry replaced = takePrevious(location.path());
+        TreeEntry old = reusable ? null : replaced;
+        knownBlocks = previous;
+        if (old == null && status.isRegularFile()) {
+            old = reuse(location, status);
+        }
         TreeEntry entry;
         if (status.isRegularFile() && !isUnchanged(old, status)) {
             try (OpenFile file = open(location)) {
@@ -233,11 +263,25 @@ final class TreeScanner implements Closeable {
             }
         }
         if (entry == null) {
-            deleteVanished(location, old);
-        } else if (old != null && type(old) == FileStatus.TYPE_DIRECTORY) {
+            deleteVanished(location, old == null ? replaced : old);
+        } else if (replaced != null && type(replaced) == FileStatus.TYPE_DIRECTORY) {
             skipPreviousBelow(location.path());
         }
         return entry != null;
+    }
+
+    /** Lets the target take a file from its previous path. Returns its previous entry, or null if it is new. */
+    private @Nullable TreeEntry reuse(Location location, FileStatus status) throws IOException {
+        RenamedFiles.Origin origin = renamed == null ? null : renamed.take(status);
+        if (origin == null) {
+            return null;
+        }
+        knownBlocks = origin.blocks();
+        emit(TreeChange.newBuilder()
+                .setReuse(TreeChange.Reuse.newBuilder()
+                        .setFrom(origin.entry().getPath())
+                        .setPath(TreePaths.encode(location.path()))));
+        return origin.entry();
     }
 
     private static @Nullable OpenFile open(Location location) throws LinuxException {
@@ -255,9 +299,9 @@ final class TreeScanner implements Closeable {
     private void keepContent(@Nullable TreeEntry old, TreeEntry entry, FileStatus status) throws IOException {
         manifest.add(entry, status);
         if (type(entry) == FileStatus.TYPE_REGULAR) {
-            for (TreeBlock known = previous.block(); known != null; known = previous.block()) {
+            for (TreeBlock known = knownBlocks.block(); known != null; known = knownBlocks.block()) {
                 manifest.add(known);
-                previous.advance();
+                knownBlocks.advance();
             }
             if (!isSame(old, entry)) {
                 emit(TreeChange.newBuilder().setMetadata(entry));
@@ -336,9 +380,9 @@ final class TreeScanner implements Closeable {
                     TreeBlock.newBuilder().setIndex(index).setContent(hash).build();
             manifest.add(hashed);
             zeroBefore(index);
-            TreeBlock known = exists ? previous.block() : null;
+            TreeBlock known = exists ? knownBlocks.block() : null;
             if (known != null && known.getIndex() == index) {
-                previous.advance();
+                knownBlocks.advance();
             }
             if (!hashed.equals(known)) {
                 open();
@@ -351,12 +395,12 @@ final class TreeScanner implements Closeable {
 
         /** Clears the blocks before an index that the target has and the file no longer has. */
         void zeroBefore(long index) throws IOException {
-            for (TreeBlock known = exists ? previous.block() : null;
+            for (TreeBlock known = exists ? knownBlocks.block() : null;
                     known != null && known.getIndex() < index;
-                    known = previous.block()) {
+                    known = knownBlocks.block()) {
                 open();
                 emit(TreeChange.newBuilder().setZero(known.getIndex()));
-                previous.advance();
+                knownBlocks.advance();
             }
         }
     }
@@ -388,7 +432,7 @@ final class TreeScanner implements Closeable {
         return stable ? entry.setInode(status.inode()).setChangedNanos(status.changedNanos()) : entry;
     }
 
-    private static TreeMetadata metadata(Location location, FileStatus status) throws LinuxException {
+    static TreeMetadata metadata(Location location, FileStatus status) throws LinuxException {
         Instant modified = status.modified();
         TreeMetadata.Builder metadata = TreeMetadata.newBuilder()
                 .setMode(status.mode())
@@ -411,12 +455,22 @@ final class TreeScanner implements Closeable {
         return metadata.build();
     }
 
-    private static boolean isUnchanged(@Nullable TreeEntry old, FileStatus status) {
+    private boolean isUnchanged(@Nullable TreeEntry old, FileStatus status) {
         return old != null
                 && old.getChangedNanos() != 0
-                && old.getChangedNanos() == status.changedNanos()
-                && old.getInode() == status.inode()
-                && old.getMetadata().getMode() == status.mode();
+                && old.getMetadata().getMode() == status.mode()
+                && old.getMetadata().getUid() == (int) status.uid()
+                && old.getMetadata().getGid() == (int) status.gid()
+                && hasSizeAndTime(old, status)
+                && stability.isUnchanged(old, status);
+    }
+
+    static boolean hasSizeAndTime(TreeEntry entry, FileStatus status) {
+        TreeMetadata metadata = entry.getMetadata();
+        Instant modified = status.modified();
+        return metadata.getSize() == (status.isRegularFile() ? status.sizeBytes() : 0)
+                && metadata.getModifiedSeconds() == modified.getEpochSecond()
+                && metadata.getModifiedNanos() == modified.getNano();
     }
 
     private static boolean isSame(@Nullable TreeEntry old, TreeEntry entry) {
@@ -426,7 +480,7 @@ final class TreeScanner implements Closeable {
                 && old.getAccessedNanos() == entry.getAccessedNanos();
     }
 
-    private static int type(TreeEntry entry) {
+    static int type(TreeEntry entry) {
         return entry.getMetadata().getMode() & FileStatus.TYPE_MASK;
     }
 
@@ -454,7 +508,7 @@ final class TreeScanner implements Closeable {
 
     private void deleteVanished(Location location, @Nullable TreeEntry old) throws IOException {
         if (old != null) {
-            emit(TreeChange.newBuilder().setDelete(old.getPath()));
+            emit(TreeChange.newBuilder().setDelete(TreePaths.encode(location.path())));
             skipPreviousBelow(location.path());
         }
     }

@@ -1,6 +1,7 @@
 package io.skep.engine.copy;
 
 import com.google.protobuf.ByteString;
+import io.skep.engine.record.StoredManifest;
 import io.skep.engine.record.TreeEntry;
 import io.skep.linux.FileStatus;
 import io.skep.linux.StatusProbe;
@@ -9,11 +10,12 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a {@link TreeManifest} that is valid only on this host: one {@link Stamp} for each entry, in a temporary
- * file. It is written once, and can then be read by several threads.
+ * The part of a {@link TreeManifest} that is valid only on this host: one {@link Stamp} for each entry, in a file. It
+ * is written once, and can then be read by several threads.
  */
 final class TreeStamps implements Closeable {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -62,15 +64,30 @@ final class TreeStamps implements Closeable {
                     status != null && !status.isDirectory() && status.links() > 1,
                     status == null ? 0 : TreeSize.share(status));
         }
+
+        Stamp unstable() {
+            return new Stamp(depth, name, 0, 0, accessedSeconds, accessedNanos, sparse, linked, diskBytes);
+        }
     }
 
     private final RandomAccessFile file;
     private final ByteBuffer unwritten = ByteBuffer.allocate(BUFFER_BYTES);
+    private final CRC32C checksum = new CRC32C();
+    private long writtenBytes;
     private int count;
-    private boolean anyStable;
+    private int stableCount;
+    private long diskBytes;
 
     TreeStamps(Path scratch) throws IOException {
-        file = ScratchFiles.create(scratch);
+        this(ScratchFiles.create(scratch), StoredManifest.Stamps.getDefaultInstance());
+    }
+
+    /** @param stored what the file holds already */
+    TreeStamps(RandomAccessFile file, StoredManifest.Stamps stored) {
+        this.file = file;
+        this.count = stored.getCount();
+        this.stableCount = stored.getStableCount();
+        this.diskBytes = stored.getDiskBytes();
     }
 
     /** @param offset of the entry in the manifest */
@@ -89,12 +106,32 @@ final class TreeStamps implements Closeable {
                 .put((byte) (stamp.linked() ? 1 : 0))
                 .putLong(stamp.diskBytes());
         count = Math.incrementExact(count);
-        anyStable |= stamp.changedNanos() != 0;
+        stableCount += stamp.changedNanos() == 0 ? 0 : 1;
+        diskBytes += stamp.diskBytes();
     }
 
     void flush() throws IOException {
         file.write(unwritten.array(), 0, unwritten.position());
+        checksum.update(unwritten.array(), 0, unwritten.position());
+        writtenBytes += unwritten.position();
         unwritten.clear();
+    }
+
+    /** Waits until the stamps so far are on disk. */
+    StoredManifest.Stamps sync() throws IOException {
+        flush();
+        file.getChannel().force(false);
+        return StoredManifest.Stamps.newBuilder()
+                .setBytes(writtenBytes)
+                .setChecksum(checksum.getValue())
+                .setCount(count)
+                .setStableCount(stableCount)
+                .setDiskBytes(diskBytes)
+                .build();
+    }
+
+    TreeSize size() {
+        return new TreeSize(diskBytes, count);
     }
 
     int count() {
@@ -103,11 +140,20 @@ final class TreeStamps implements Closeable {
 
     /** Returns whether any entry could be found unchanged. */
     boolean anyStable() {
-        return anyStable;
+        return stableCount > 0;
+    }
+
+    boolean allStable() {
+        return stableCount == count;
     }
 
     StampReader read() {
-        return new StampReader();
+        return read(0, 0);
+    }
+
+    /** Starts at the stamp with an index, which is at a {@link StampReader#nextPosition position}. */
+    StampReader read(int index, long position) {
+        return new StampReader(index, position);
     }
 
     @Override
@@ -119,8 +165,17 @@ final class TreeStamps implements Closeable {
     final class StampReader {
         private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).flip();
         private long position;
-        private int index = -1;
+        private int index;
         private long offset;
+
+        private StampReader(int first, long position) {
+            this.index = first - 1;
+            this.position = position;
+        }
+
+        long nextPosition() {
+            return position - buffer.remaining();
+        }
 
         /** Returns the next stamp, or null after the last. */
         @Nullable

@@ -132,12 +132,44 @@ final class TreeWriter implements Closeable {
         return block;
     }
 
+    /** Replaces whatever is at a path with a hard link to a regular file of another writer. */
+    void linkFrom(TreeWriter other, ByteString existing, ByteString created) throws IOException {
+        FileStatus status = other.find(existing);
+        if (status == null || !status.isRegularFile()) {
+            throw invalid(TreePaths.quote(other.path) + " is not a regular file");
+        }
+        OpenDirectory in = select(created);
+        if (in.find(name) != null) {
+            in.delete(name);
+        }
+        in.createLink(name, other.select(existing), other.name);
+        syncFileSystem = true;
+    }
+
+    /** Returns the status of a path, or null if it or its directory does not exist. */
+    @Nullable
+    FileStatus find(ByteString wanted) throws IOException {
+        try {
+            return select(wanted).find(name);
+        } catch (LinuxException e) {
+            if (TreeWalker.isReplaced(e)) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    /** Returns where a path is. That is valid until the next call of any method. */
+    TreeWalker.Location locate(ByteString wanted) throws IOException {
+        return new TreeWalker.Location(select(wanted), name, path, SortedNames.BUDGET_BYTES);
+    }
+
     /** Makes a path the current one, and returns its directory. */
     private OpenDirectory select(ByteString selected) throws IOException {
         if (file != null) {
             throw invalid("a file is still open");
         }
-        path = validate(selected);
+        path = validate(selected, roots);
         int slash = path.lastIndexOf('/');
         name = path.substring(slash + 1);
         String wanted = slash < 0 ? "." : path.substring(0, slash);
@@ -149,7 +181,8 @@ final class TreeWriter implements Closeable {
         return parent;
     }
 
-    private String validate(ByteString encoded) throws IOException {
+    /** Returns a path, after checking that it is in one of the roots. */
+    static String validate(ByteString encoded, Set<String> roots) throws IOException {
         String decoded = TreePaths.decode(encoded);
         String[] names = decoded.split("/", -1);
         boolean valid = encoded.size() <= TreePaths.BYTES_MAX && roots.contains(names[0]) && decoded.indexOf(0) < 0;
@@ -171,7 +204,7 @@ final class TreeWriter implements Closeable {
         if (roots.contains(path) && (isLink || !fitsRoot)) {
             throw invalid("the root of a volume must be a directory");
         } else if (isLink) {
-            link(in, validate(metadata.getHardLinkTo()));
+            link(in, validate(metadata.getHardLinkTo(), roots));
             return;
         }
         try {
@@ -383,8 +416,17 @@ final class TreeWriter implements Closeable {
         return FileStatus.of(directory.toString(), true).changedNanos();
     }
 
-    private static IOException invalid(String problem) {
-        return new IOException("invalid data from the source node: " + problem);
+    static IOException invalid(String problem) {
+        return new InvalidChangeException("invalid data from the source node: " + problem);
+    }
+
+    /** Signals a change that is malformed or does not fit the tree. */
+    static final class InvalidChangeException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private InvalidChangeException(String message) {
+            super(message);
+        }
     }
 
     private void closeParent() throws LinuxException {

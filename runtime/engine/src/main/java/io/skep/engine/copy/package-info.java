@@ -1,6 +1,6 @@
 /**
- * An incremental, verified copy of directory trees over a byte stream, for volume moves, imports and exports; and local
- * copies for safe updates.
+ * An incremental, verified copy of directory trees over a byte stream, for volume moves, imports, exports and periodic
+ * copies; and local copies for safe updates.
  *
  * <p>rsync is not used, because it cannot safely read a tree in which an untrusted container replaces directories with
  * symlinks, and because it can verify a copy only by reading all of it again while the task is stopped.

@@ -230,6 +230,7 @@ public final class AgentCore {
 
     /** Schedules the next session after one closed or failed to open. */
     private void onSessionEnded(@Nullable Peer manager, boolean toPreferred, AgentSession.Outcome end) {
+        managers.setCurrent(null);
         if (manager != null) {
             managers.observe(manager, end.status().isOk() ? KnownManagers.WEIGHT_GOOD : KnownManagers.WEIGHT_BAD);
         }
@@ -326,6 +327,8 @@ public final class AgentCore {
             return description.toBuilder()
                     .clearConditions()
                     .clearRoutes()
+                    .clearHeldImages()
+                    .clearReplication()
                     .clearHostAddresses()
                     .clearRecoveringTasks()
                     .clearUnconfirmedTasks()
@@ -349,6 +352,7 @@ public final class AgentCore {
         @Override
         public void onRegistered(String id) {
             sessionId = id;
+            managers.setCurrent(manager);
             backoff.reset();
             listener.onRegistered();
             mayDescribe = true;

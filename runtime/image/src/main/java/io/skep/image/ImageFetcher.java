@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Fetches one image from other nodes and its registry. Content addressed by digest comes from a node if one has it, and
  * otherwise from the registry. The registry resolves tags, and nodes are consulted only if it cannot. If the registry
- * denies access there is no fallback, except for Docker Hub, which also denies access to unknown repositories.
+ * denies access there is no fallback, except for Docker Hub, which also denies access to unknown repositories, and for
+ * the version that the cluster keeps for a service.
  *
  * <p>Manifests are resolved with HEAD first, and one that is stored on this or another node is not fetched again,
  * because Docker Hub counts every manifest GET against its pull limit.
@@ -58,6 +59,8 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
 
     /** Whether the image requires credentials; empty until the registry or a peer has responded. */
     private volatile Optional<Boolean> isPrivate = Optional.empty();
+
+    private Optional<ImageOrigins.Naming> peerNaming = Optional.empty();
 
     /**
      * Prepares the requests; nothing is sent yet.
@@ -113,7 +116,27 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
 
     /** Resolves the name to its manifest or index. */
     RawManifest resolve() throws IOException, InterruptedException {
-        return remember(name.digest().isEmpty() ? byTag(name.tag()) : byDigest(name.digest()));
+        if (name.digest().isEmpty()) {
+            return remember(byTag(name.tag()));
+        }
+        try {
+            return remember(byDigest(name.digest()));
+        } catch (IOException e) {
+            // An image that was copied from Docker has another manifest than its name says.
+            return remember(byNameFromPeers(e, true));
+        }
+    }
+
+    /** Resolves the name's digest without asking the registry. */
+    RawManifest resolveOnPeers() throws IOException, InterruptedException {
+        return remember(byDigestFromPeers(
+                new IOException("no other node has served it; a private image needs --with-registry-auth"),
+                name.digest()));
+    }
+
+    /** Returns where the name comes from, if a peer has resolved it. */
+    Optional<ImageOrigins.Naming> peerNaming() {
+        return peerNaming;
     }
 
     /** Fetches a manifest that an index lists. */
@@ -192,7 +215,10 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
         try {
             return fromRegistry(digest);
         } catch (IOException e) {
-            return fallBackToPeers(e, digest);
+            if (isDenial(e)) {
+                throw e;
+            }
+            return byDigestFromPeers(e, digest);
         }
     }
 
@@ -212,40 +238,49 @@ final class ImageFetcher implements BlobSource, AutoCloseable {
             }
             return fromRegistry(tag);
         } catch (IOException e) {
-            return fallBackToPeers(e, "");
+            return byNameFromPeers(e, isDenial(e));
         }
     }
 
-    /**
-     * Fetches a manifest from a peer after the registry has failed, unless it denied access.
-     *
-     * @param digest empty to resolve the tag
-     */
-    private RawManifest fallBackToPeers(IOException failure, String digest) throws IOException, InterruptedException {
-        if (failure instanceof RegistryException refused
+    private boolean isDenial(IOException failure) {
+        return failure instanceof RegistryException refused
                 && refused.kind() == RegistryException.Kind.DENIED
-                && !name.domain().equals(Reference.DEFAULT_DOMAIN)) {
-            throw failure;
-        }
-        Optional<Response> answer = peers.read(digest, 0, fingerprint);
-        if (answer.isPresent()) {
-            try (Response found = answer.get()) {
-                if (!found.isMissing() && (!digest.isEmpty() || isNewerThanLocal(found))) {
-                    LOG.info(
-                            "image: pulling {} from another node after a registry error: {}",
-                            name.familiar(),
-                            failure.getMessage());
-                    return read(found, digest.isEmpty() ? found.content().digest() : digest);
-                }
+                && !name.domain().equals(Reference.DEFAULT_DOMAIN);
+    }
+
+    /** Throws the failure if no peer has the manifest. */
+    private RawManifest byDigestFromPeers(IOException failure, String digest) throws IOException, InterruptedException {
+        try (Response found = peers.read(digest, 0, fingerprint).orElseThrow(() -> failure)) {
+            if (found.isMissing()) {
+                throw failure;
             }
+            return read(found, digest);
         }
-        throw failure;
+    }
+
+    /** Throws the registry's failure unless a peer resolves the name. */
+    private RawManifest byNameFromPeers(IOException failure, boolean onlyKept)
+            throws IOException, InterruptedException {
+        try (Response found = peers.read("", 0, fingerprint).orElseThrow(() -> failure)) {
+            if (found.isMissing() || (onlyKept && !found.isKept()) || !isNewerThanLocal(found)) {
+                throw failure;
+            }
+            LOG.info(
+                    "image: pulling {} from another node after a registry error: {}",
+                    name.familiar(),
+                    failure.getMessage());
+            peerNaming = Optional.of(new ImageOrigins.Naming(found.taggedAt(), true, found.isFallback()));
+            return read(found, found.content().digest());
+        }
     }
 
     private boolean isNewerThanLocal(Response found) {
         return store.name(name.canonical())
-                .map(here -> (!found.isFallback() && here.updated().isBefore(found.taggedAt()))
-                        || here.target().digest().equals(found.content().digest()))
+                .filter(here -> !here.target().digest().equals(found.content().digest()))
+                .map(here -> ImageOrigins.naming(store, here))
+                .map(here -> found.isFallback() == here.fromWorker()
+                        ? here.at().isBefore(found.taggedAt())
+                        : here.fromWorker())
                 .orElse(true);
     }
 

@@ -55,6 +55,11 @@ public interface ImagePeers {
         /** Whether a worker serves this image to a manager. It must not replace the manager's own image. */
         boolean isFallback();
 
+        /**
+         * Whether the cluster keeps this version for a service, so that it stands in for whatever the registry says.
+         */
+        boolean isKept();
+
         InputStream in();
 
         @Override

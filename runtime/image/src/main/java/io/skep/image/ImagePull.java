@@ -89,11 +89,23 @@ final class ImagePull {
         ReentrantLock lock = locks.get(Math.floorMod(name.canonical().hashCode(), LOCKS));
         lock.lockInterruptibly();
         try (ImageFetcher image = fetcher(name, credentials, false, peers.lookup(requestedName))) {
-            return pullLocked(image, name, platform, progress);
+            return pullLocked(image, image.resolve(), platform, progress);
         } catch (RegistryException e) {
             throw RegistryFailures.ofPull(name, e);
         } catch (IOException e) {
             throw EngineException.internal(String.valueOf(e.getMessage()), e);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Pulls a digest from other nodes, which know the image by the requested name. */
+    void copy(Reference name, String requestedName, String platform, RegistryCredentials credentials)
+            throws IOException, InterruptedException {
+        ReentrantLock lock = locks.get(Math.floorMod(name.canonical().hashCode(), LOCKS));
+        lock.lockInterruptibly();
+        try (ImageFetcher image = fetcher(name, credentials, false, peers.lookup(requestedName))) {
+            var _ = pullLocked(image, image.resolveOnPeers(), platform, _ -> {});
         } finally {
             lock.unlock();
         }
@@ -105,7 +117,7 @@ final class ImagePull {
         ImageFetcher image = fetcher(name, credentials, insecure, peers.lookup(requestedName));
         try {
             return new RemoteImage(
-                    store, transfers, image, plan(image, name, "").manifest());
+                    store, transfers, image, plan(image, image.resolve(), "").manifest());
         } catch (IOException | InterruptedException | RuntimeException e) {
             image.close();
             throw e;
@@ -130,9 +142,10 @@ final class ImagePull {
     }
 
     private boolean pullLocked(
-            ImageFetcher repository, Reference name, String platform, Consumer<ImageProgress> progress)
+            ImageFetcher repository, RawManifest resolved, String platform, Consumer<ImageProgress> progress)
             throws IOException, InterruptedException {
-        Plan plan = plan(repository, name, platform);
+        Reference name = repository.name();
+        Plan plan = plan(repository, resolved, platform);
         progress.accept(new ImageProgress.Status(name.version(), "Pulling from " + name.path()));
 
         String purpose = "pull " + name.canonical() + " " + platform;
@@ -147,11 +160,20 @@ final class ImagePull {
             throw e;
         }
         ContentDescriptor target = plan.outermost().descriptor();
-        ImageOrigins.recordRepository(store, plan.manifest().config().digest(), name);
+
         Optional<NameRecord> before = store.name(name.canonical());
-        store.name(name.withDigest(target.digest()).canonical(), target);
-        if (name.digest().isEmpty()) {
-            store.name(name.canonical(), target);
+        Optional<ImageOrigins.Naming> origin = repository.peerNaming();
+        // A peer that only confirms this node's image must not make that look newer, or pulled.
+        if (origin.isEmpty()
+                || before.isEmpty()
+                || !before.get().target().digest().equals(target.digest())) {
+            ImageOrigins.recordRepository(store, plan.manifest().config().digest(), name);
+            store.name(name.withDigest(target.digest()).canonical(), target);
+            if (!name.digest().equals(target.digest())) {
+                store.name(name.canonical(), target);
+            }
+            origin.ifPresent(naming ->
+                    store.name(name.canonical()).ifPresent(named -> ImageOrigins.recordCopy(store, named, naming)));
         }
         lease.releaseAll(purpose, false);
 
@@ -165,13 +187,13 @@ final class ImagePull {
         return changed;
     }
 
-    /** Resolves the name to the manifest for a platform. */
-    private Plan plan(ImageFetcher repository, Reference name, String platform)
+    /** Follows an index to the manifest for a platform. */
+    private Plan plan(ImageFetcher repository, RawManifest resolved, String platform)
             throws IOException, InterruptedException {
         boolean any = platform.isEmpty();
         OciPlatform wanted = any ? OciPlatform.host() : ImageStore.platform(platform);
         List<RawManifest> documents = new ArrayList<>();
-        RawManifest document = repository.resolve();
+        RawManifest document = resolved;
         while (true) {
             documents.add(document);
             switch (document.parse()) {
@@ -180,7 +202,8 @@ final class ImagePull {
                 }
                 case ImageDocument.Index index -> {
                     if (documents.size() > INDEX_DEPTH_MAX) {
-                        throw new IOException("image index of " + name.familiar() + " is nested too deeply");
+                        throw new IOException(
+                                "image index of " + repository.name().familiar() + " is nested too deeply");
                     }
                     ContentDescriptor chosen = choose(index, wanted, any)
                             .orElseThrow(() -> EngineException.notFound(

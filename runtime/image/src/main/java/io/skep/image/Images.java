@@ -33,6 +33,7 @@ public final class Images {
     private final BuildImages builds;
     private final RegistryStore registry;
     private final PeerBlobProvider peerBlobs;
+    private final SpareImages spares;
 
     /**
      * Creates the image operations on top of a store.
@@ -55,13 +56,10 @@ public final class Images {
         archives = new ImageArchives(store, clock);
         queries = new ImageQueries(store, users);
         removal = new ImageRemoval(store, users, queries, this.events, timings);
-        distribution = new ImageDistribution(
-                store,
-                registries,
-                new ImagePull(store, registries, peers, recent),
-                new ImagePush(store, registries),
-                this.events,
-                timings);
+        ImagePull pull = new ImagePull(store, registries, peers, recent);
+        spares = new SpareImages(store, users, registries, pull);
+        distribution =
+                new ImageDistribution(store, registries, pull, new ImagePush(store, registries), this.events, timings);
         builds = new BuildImages(store, archives, this.events);
         registry = new RegistryStore(store, registries, clock);
         peerBlobs = new PeerBlobProvider(store, recent, registry);
@@ -77,6 +75,10 @@ public final class Images {
 
     public ImageDistribution distribution() {
         return distribution;
+    }
+
+    public SpareImages spares() {
+        return spares;
     }
 
     public BuildImages builds() {

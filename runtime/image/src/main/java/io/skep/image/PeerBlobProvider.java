@@ -53,8 +53,10 @@ public final class PeerBlobProvider {
 
     private Stream<NameRecord> named(Reference image) {
         return store.names().stream()
-                .filter(each ->
-                        !each.isDangling() && each.reference().repository().equals(image.repository()));
+                // A service may be pinned to a built image whose tag has gone to the next build.
+                .filter(each -> each.isDangling()
+                        ? each.target().digest().equals(image.digest())
+                        : each.reference().repository().equals(image.repository()));
     }
 
     /** Whether this node stores anything from an image's repository. */
@@ -77,7 +79,10 @@ public final class PeerBlobProvider {
                     .filter(each -> name.digest().isEmpty()
                             || name.digest().equals(each.target().digest()))
                     .filter(each -> store.document(each.target()).isPresent())
-                    .map(each -> stored(name, each.target(), each.updated()));
+                    .flatMap(each -> Optional.of(ImageOrigins.naming(store, each))
+                            // It would take precedence over that worker's next build.
+                            .filter(naming -> !naming.fromWorker())
+                            .map(naming -> stored(name, each.target(), naming.at())));
         }
         if (!Reference.isDigest(digest)) {
             throw EngineException.invalid("invalid digest \"" + digest + "\"");

@@ -92,6 +92,11 @@ final class FakeImagePeers implements ImagePeers {
             }
 
             @Override
+            public boolean isKept() {
+                return false;
+            }
+
+            @Override
             public InputStream in() {
                 ByteArrayOutputStream bytes = new ByteArrayOutputStream();
                 try {

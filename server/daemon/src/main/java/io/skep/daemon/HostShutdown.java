@@ -54,6 +54,7 @@ final class HostShutdown {
             if (requested || serviceManager.isHostShuttingDown()) {
                 LOG.info("host shutdown: stopping all containers");
                 try {
+                    executor.prepareShutdown();
                     if (node != null) {
                         handOverAddress(node, proxy);
                     }

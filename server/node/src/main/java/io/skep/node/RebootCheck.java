@@ -1,5 +1,6 @@
 package io.skep.node;
 
+import io.skep.linux.KernelFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -25,9 +26,23 @@ final class RebootCheck {
                         && compare(release, running) > 0
                         && Files.isDirectory(modules.resolve(release).resolve("kernel")))
                 .max(RebootCheck::compare)
-                .map(release -> "Linux " + release + " is installed, but " + running + " is running")
+                .map(release -> "Linux " + release + " is installed, but " + running + " is running"
+                        + drbdWarning(root, release))
                 .orElseGet(
                         () -> Files.exists(root.resolve("run/reboot-required")) ? "updated packages require it" : "");
+    }
+
+    /** Ubuntu's virtual kernels have DRBD in a package that no upgrade installs. */
+    private static String drbdWarning(Path root, String release) {
+        Path modules = root.resolve("lib/modules").resolve(release);
+        boolean lost = KernelFile.read(root + "/proc/drbd").text().contains(" ds:")
+                && Stream.of("modules.dep", "modules.builtin")
+                        .noneMatch(list ->
+                                KernelFile.read(modules + "/" + list).text().contains("/drbd.ko"));
+        return lost
+                ? "; the new kernel lacks DRBD, so first install its modules (Ubuntu: linux-modules-extra-" + release
+                        + ")"
+                : "";
     }
 
     private static String flavor(String release) {

@@ -18,6 +18,7 @@ import io.skep.agent.task.TaskRunner;
 import io.skep.agent.transport.KnownManagers;
 import io.skep.agent.transport.LocalManager;
 import io.skep.agent.transport.ManagerChannels;
+import io.skep.agent.transport.ManagerConnector;
 import io.skep.agent.transport.ManagerTransport;
 import io.skep.certs.swarm.UnlockKey;
 import io.skep.common.NodeCondition;
@@ -49,6 +50,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -355,6 +357,9 @@ final class RunningNode implements AutoCloseable {
         if (settings.proxy() != null) {
             description.addAllBackendFailures(settings.proxy().backendFailures());
         }
+        if (executor != null) {
+            executor.describeStorage(description, location.current().advertise().host());
+        }
         return HostReport.addTo(description, settings.conditions())
                 .addAllAddresses(
                         LanAddresses.find(
@@ -408,13 +413,25 @@ final class RunningNode implements AutoCloseable {
                 ManagerTransport transport = new ManagerChannels(
                                 settings.version(), executor.unavailableReason(), settings.clock())
                         .transport(credentials.tls());
-                executor.configureNode(addresses, new GrpcNetworkAttacher(known, transport), () -> {
-                    Peer own = role.localPeer();
-                    Peer manager = own == null ? known.pick() : own;
-                    if (manager == null) {
-                        throw new IOException("no manager is known");
+                executor.configureNode(addresses, new GrpcNetworkAttacher(known, transport), new ManagerConnector() {
+                    @Override
+                    public ManagerTransport.Connection open() throws IOException {
+                        return connect(known::pick);
                     }
-                    return transport.open(manager.getAddr());
+
+                    @Override
+                    public ManagerTransport.Connection openCurrent() throws IOException {
+                        return connect(known::pickCurrent);
+                    }
+
+                    private ManagerTransport.Connection connect(Supplier<@Nullable Peer> remote) throws IOException {
+                        Peer own = role.localPeer();
+                        Peer manager = own == null ? remote.get() : own;
+                        if (manager == null) {
+                            throw new IOException("no manager is known");
+                        }
+                        return transport.open(manager.getAddr());
+                    }
                 });
             }
         }

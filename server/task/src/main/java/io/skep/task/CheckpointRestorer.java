@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeCheckpoints;
 import io.skep.engine.volume.Volumes;
 import io.skep.wire.VolumeClaim;
@@ -37,6 +38,11 @@ final class CheckpointRestorer implements VolumeWorker {
         VolumeOperation.RestoreCheckpoint wanted = operation.getRestoreCheckpoint();
         List<Volume> restored = new ArrayList<>();
         for (VolumeClaim claim : ClaimedPaths.volumes(operation)) {
+            if (!claim.getReplicaId().isEmpty()
+                    && !ReplicaData.includes(volumes.get().find(claim.getName()))) {
+                // As just after a failover. The leader repeats the operation.
+                throw new IOException("the replica of volume " + claim.getName() + " is not mounted yet");
+            }
             restored.add(require(claim.getName(), wanted.getId()));
         }
         for (VolumeClaim claim : ClaimedPaths.outermost(operation)) {

@@ -53,7 +53,7 @@ final class ClusterImagePeers implements ImagePeers {
         private synchronized @Nullable Connection connection() {
             if (connection == null && !refused) {
                 try {
-                    connection = managers.open();
+                    connection = managers.openCurrent();
                 } catch (IOException e) {
                     disable(e);
                 }
@@ -149,6 +149,11 @@ final class ClusterImagePeers implements ImagePeers {
         @Override
         public boolean isFallback() {
             return head.getFallback();
+        }
+
+        @Override
+        public boolean isKept() {
+            return head.getKept();
         }
 
         @Override

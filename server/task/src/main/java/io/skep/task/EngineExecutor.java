@@ -26,16 +26,19 @@ import io.skep.engine.volume.Volumes;
 import io.skep.engine.volume.WriterFences;
 import io.skep.image.ImagePeers;
 import io.skep.image.ImageProgress;
+import io.skep.image.SpareImages;
 import io.skep.linux.HostCertificates;
 import io.skep.network.Networks;
 import io.skep.wire.Config;
 import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.Secret;
 import io.skep.wire.Task;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,6 +76,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final ContainerAttachments attachments;
     private final NodeNetworkConfigurer networkConfigurer;
     private final TaskImages images;
+    private final ImageKeeper imageKeeper;
     private final Supplier<List<String>> volumeDrivers;
     private final DeviceMonitor devices;
     private final ComposeContainers composeContainers;
@@ -117,6 +121,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 engine.settings().execRoot(),
                 engine.events(),
                 pull(engine),
+                () -> engine.images().spares(),
                 engine::volumeDrivers,
                 engine.devices(),
                 engine::setImagePeers,
@@ -154,6 +159,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             Path execRoot,
             EngineEvents events,
             TaskImages images,
+            Supplier<SpareImages> spareImages,
             Supplier<List<String>> volumeDrivers,
             DeviceMonitor devices,
             Consumer<ImagePeers> peers,
@@ -171,6 +177,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.volumeOperator = new EngineVolumeOperator(
                 containers, volumes, this.volumes, volumeJobs, images, volumesDirectory, execRoot, replicas);
         this.images = images;
+        this.imageKeeper = new ImageKeeper(spareImages, volumesDirectory.resolveSibling("kept-images"));
         this.volumeDrivers = volumeDrivers;
         this.devices = devices;
         this.composeContainers = new ComposeContainers(containers);
@@ -188,6 +195,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     private void onEvent(EngineEvent event) {
         composeContainers.onEvent(event);
+        imageKeeper.onEvent(event);
         starts.forEach(Semaphore::release);
         watchers.getOrDefault(event.id(), List.of()).forEach(Runnable::run);
     }
@@ -232,8 +240,15 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     }
 
     @Override
+    public void describeStorage(NodeDescription.Builder description, InetAddress advertisedAddress) {
+        replicas.probe().addTo(description.setHeldImages(imageKeeper.held()), advertisedAddress);
+    }
+
+    @Override
     public void setDescriptionListener(Runnable listener) {
         composeContainers.setListener(listener);
+        imageKeeper.setListener(listener);
+        replicas.probe().setListener(listener);
         devices.setListener(listener);
     }
 
@@ -290,6 +305,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         connector = managers;
         sharedVolumes.setManagers(managers);
         peers.accept(new ClusterImagePeers(managers));
+        imageKeeper.start(managers);
         attachments.setAttacher(networkPlaces);
         networkConfigurer.setAddresses(addresses);
     }
@@ -327,13 +343,24 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         if (managers == null) {
             throw new IOException("this node is not connected to its swarm");
         }
-        return ServiceImageQuery.run(
+        ServiceImages swarm = ServiceImageQuery.run(
                 managers,
                 controllers.values().stream().map(EngineController::task).toList());
+        return new ServiceImages(
+                Stream.concat(swarm.needed().stream(), imageKeeper.heldNames().stream())
+                        .toList(),
+                swarm.registryAuths());
     }
 
     void removed(String taskId) {
         controllers.remove(taskId);
+    }
+
+    /**
+     * Waits briefly, while all containers still run, until other nodes can take over this host's replicated volumes.
+     */
+    public void prepareShutdown() throws InterruptedException {
+        replicas.prepareShutdown();
     }
 
     /**
@@ -480,6 +507,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         containers().taskLogs().clear();
         sharedVolumes.removeAll();
         replicas.takeAllDown();
+        imageKeeper.leave();
         connector = null;
         controllers.clear();
         attachments.setAttacher(null);
@@ -491,6 +519,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     /** Unsubscribes from engine events; containers keep running. */
     @Override
     public void close() throws Exception {
+        var _ = imageKeeper.stop();
         sharedVolumes.close();
         subscription.close();
     }

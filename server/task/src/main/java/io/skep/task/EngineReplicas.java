@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.agent.exec.VolumeOperator.Context;
 import io.skep.agent.exec.VolumeOperator.Execution;
 import io.skep.agent.volume.ReplicaController;
+import io.skep.agent.volume.ReplicaShutdown;
 import io.skep.engine.container.Containers;
 import io.skep.engine.replica.DrbdHost;
 import io.skep.engine.replica.DrbdResource;
@@ -26,11 +27,13 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,12 +54,23 @@ final class EngineReplicas {
     private final ReplicaEncryption encryption = new ReplicaEncryption(NetworkNamespace.ofProcess());
     private final Map<String, ReentrantLock> locks = new ConcurrentHashMap<>();
     private final Set<Run> runs = ConcurrentHashMap.newKeySet();
+    private final ReplicationProbe probe;
+
+    /** Null until the host begins to shut down. */
+    private volatile @Nullable Long shutdownNanos;
+
+    /** The containers have stopped. */
     private volatile boolean shuttingDown;
 
     EngineReplicas(Path volumesDirectory, Path execRoot, Supplier<Volumes> volumes, Supplier<Containers> containers) {
         this.host = new DrbdHost(volumesDirectory.resolve(ReplicaData.DIRECTORY), execRoot.resolve("drbd"));
         this.volumes = volumes;
+        this.probe = new ReplicationProbe(host, volumesDirectory);
         this.containers = containers;
+    }
+
+    ReplicationProbe probe() {
+        return probe;
     }
 
     static boolean isConversion(VolumeOperation operation) {
@@ -89,6 +103,17 @@ final class EngineReplicas {
         return run;
     }
 
+    /** Returns when no replica needs the containers to keep running; see {@link ReplicaShutdown}. */
+    void prepareShutdown() throws InterruptedException {
+        long now = System.nanoTime();
+        shutdownNanos = now;
+        runs.forEach(run -> run.news.release());
+        for (Run run : runs) {
+            var _ = run.prepared.await(
+                    now + ReplicaShutdown.WAIT_MAX.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
+        }
+    }
+
     /** Fails the writes of frozen volumes, whose containers could not stop otherwise. */
     void abortFrozenWrites() {
         forEachActive(resource -> {
@@ -103,7 +128,8 @@ final class EngineReplicas {
     void shutDown() throws InterruptedException {
         shuttingDown = true;
         runs.forEach(run -> run.news.release());
-        long deadline = System.nanoTime() + SHUTDOWN_WAIT.toNanos();
+        long deadline =
+                System.nanoTime() + ReplicaShutdown.WAIT_MAX.plus(SHUTDOWN_WAIT).toNanos();
         for (Run run : runs) {
             var _ = run.thread.join(Duration.ofNanos(deadline - System.nanoTime()));
         }
@@ -157,6 +183,7 @@ final class EngineReplicas {
         private final Thread thread =
                 Thread.ofPlatform().daemon().name("replica").unstarted(this::run);
         private final Semaphore news = new Semaphore(0);
+        private final CountDownLatch prepared = new CountDownLatch(1);
         private volatile VolumeOperation operation;
         private volatile boolean cancelled;
         private String logged = "";
@@ -183,6 +210,9 @@ final class EngineReplicas {
                 Lock lock = lock(operation.getReplica().getPair().getId());
                 try {
                     while (!cancelled && !attempt() && !shuttingDown) {
+                        if (shutdownNanos != null) {
+                            prepared.countDown();
+                        }
                         var _ = news.tryAcquire(RETRY_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
                     }
                 } finally {
@@ -192,6 +222,7 @@ final class EngineReplicas {
                 LOG.debug("volume: operation cancelled: operation.id={}", operation.getId());
             } finally {
                 runs.remove(this);
+                prepared.countDown();
             }
         }
 
@@ -216,16 +247,34 @@ final class EngineReplicas {
             ReplicaController controller = new ReplicaController(
                     replica, this::report, operation.getVolumes(0).getGeneration());
             long startNanos = System.nanoTime();
-            while (!shuttingDown && !cancelled) {
+            ReplicaShutdown shutdown = new ReplicaShutdown(replica, this::report);
+            while (!cancelled && staysUp(shutdown)) {
                 news.drainPermits();
                 ReplicaOrder order = operation.getReplica();
                 replica.update(order);
-                controller.step(order, Instant.EPOCH.plusNanos(System.nanoTime() - startNanos));
+                if (shutdownNanos == null || ReplicaShutdown.follows(order)) {
+                    controller.step(order, Instant.EPOCH.plusNanos(System.nanoTime() - startNanos));
+                }
                 var _ = news.tryAcquire(STEP_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
             }
             if (shuttingDown) {
                 controller.shutDown(operation.getReplica());
             }
+        }
+
+        private boolean staysUp(ReplicaShutdown shutdown) throws IOException {
+            Long since = shutdownNanos;
+            if (since == null) {
+                return !shuttingDown;
+            }
+            Duration elapsed = Duration.ofNanos(System.nanoTime() - since);
+            if (shuttingDown) {
+                return shutdown.delaysReplica(operation.getReplica(), elapsed);
+            }
+            if (prepared.getCount() > 0 && !shutdown.delaysContainers(operation.getReplica(), elapsed)) {
+                prepared.countDown();
+            }
+            return true;
         }
 
         private boolean report(ReplicaReport report, String error) {

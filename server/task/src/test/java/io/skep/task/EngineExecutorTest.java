@@ -107,6 +107,9 @@ final class EngineExecutorTest {
                     engine.fixture.directory,
                     engine.listeners,
                     this,
+                    () -> {
+                        throw new AssertionError("this node has no manager");
+                    },
                     () -> List.of("local"),
                     new DeviceMonitor(engine.fixture.directory, new CdiSpecs(List.of())),
                     peers -> {},

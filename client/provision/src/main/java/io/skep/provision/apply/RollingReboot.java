@@ -227,6 +227,7 @@ public final class RollingReboot {
                 linux.upgradeSystem();
                 awaitSpare(host, id);
             }
+            linux.requireDrbdInNextKernel();
             for (String line : outages(host)) {
                 if (announced.add(line)) {
                     progress.note(line);

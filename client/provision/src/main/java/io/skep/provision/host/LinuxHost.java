@@ -163,6 +163,11 @@ public abstract sealed class LinuxHost implements HostDriver permits SkepHost, L
         run(LinuxScript.powerOff());
     }
 
+    /** Checks that the host's replicas will work after a reboot, and installs the module if apt has it. */
+    public final void requireDrbdInNextKernel() throws IOException {
+        run(LinuxScript.requireDrbdInNextKernel());
+    }
+
     /** Upgrades the distribution's packages. */
     public final void upgradeSystem() throws IOException {
         api.close();

@@ -116,14 +116,20 @@ final class LinuxScript {
     }
 
     static LinuxScript replicationFacts(String dataRoot, String link) throws IOException {
-        return load("replication-facts")
+        return load("replication-trial", "replication-facts")
+                .set("LOAD", "false")
                 .set("ROOT", "")
                 .set("DATA_ROOT", dataRoot)
                 .set("LINK", link);
     }
 
     static LinuxScript installReplicationPackages() throws IOException {
-        return load("packages", "replication-packages", "replication-install");
+        return load("packages", "replication-packages", "replication-trial", "replication-install")
+                .set("ROOT", "");
+    }
+
+    static LinuxScript requireDrbdInNextKernel() throws IOException {
+        return load("packages", "replication-kernel").set("ROOT", "");
     }
 
     static LinuxScript closeReplicaPorts(String firewall) throws IOException {

@@ -27,6 +27,14 @@ public record ReplicationFacts(List<Drawback> drawbacks, boolean hasReplicas) {
                 "no-tools",
                 "replicated volumes need drbd-utils, which is not installed",
                 "install it (apt-get update && apt-get install --no-install-recommends drbd-utils)"),
+        LARGE_PAGES(
+                "large-pages",
+                "replicated volumes need DRBD, which does not work with the kernel's page size of 16 KiB or more",
+                "boot a kernel with 4 KiB pages (Raspberry Pi 5: add kernel=kernel8.img to /boot/firmware/config.txt), or use periodic copies"),
+        NO_DEVICE(
+                "no-device",
+                "replicated volumes need DRBD, which has failed to create a test device",
+                "see the kernel's log (dmesg), or use periodic copies"),
         SD_CARD(
                 "sd-card",
                 "replicated volumes are slow on the SD card that holds the data directory",
@@ -56,12 +64,12 @@ public record ReplicationFacts(List<Drawback> drawbacks, boolean hasReplicas) {
     }
 
     /**
-     * Examines the host of this process.
+     * Examines the host of this process. As root, it loads DRBD to try it.
      *
      * @param link the interface between the nodes; empty for that of the default route
      */
     public static ReplicationFacts ofThisHost(Path dataRoot, String link) throws IOException {
-        return run(LinuxScript.replicationFacts(dataRoot.toAbsolutePath().toString(), link), Map.of());
+        return run(LinuxScript.replicationFacts(dataRoot.toAbsolutePath().toString(), link), Map.of("LOAD", "true"));
     }
 
     static ReplicationFacts run(LinuxScript script, Map<String, String> overrides) throws IOException {

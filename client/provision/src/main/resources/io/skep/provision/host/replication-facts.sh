@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Prints what replicated volumes would find in DATA_ROOT and on the interface LINK, by default that of the default route.
-# Changes nothing, and loads no module. ROOT is empty, except in tests.
+# Loads the module only if LOAD is true. ROOT is empty, except in tests.
 modules=$ROOT/lib/modules/$(uname -r)/modules.dep
 if [ -r "$ROOT/proc/drbd" ]; then
   grep -q '^version: 8\.4' "$ROOT/proc/drbd" || echo other-module
@@ -10,7 +10,8 @@ elif ! grep -q '^kernel/drivers/block/drbd/drbd\.ko' "$modules"; then
   # modprobe prefers a module from DKMS, which is version 9.
   echo other-module
 fi
-[ -x "$ROOT/lib/drbd/drbdsetup-84" ] || [ -x "$ROOT/usr/lib/drbd/drbdsetup-84" ] || has drbdsetup-84 || echo no-tools
+[ -n "$(drbd_setup)" ] || echo no-tools
+try_drbd "$LOAD"
 
 directory=$DATA_ROOT/engine/volumes
 for replica in "$directory"/.replicas/*/; do [ ! -d "$replica" ] || echo replica; done

@@ -1,11 +1,13 @@
 package io.skep.provision.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.provision.host.ReplicationFacts.Drawback;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,10 +71,40 @@ final class ReplicationFactsTest {
         assertThat(observe(link).drawbacks().contains(Drawback.WIFI)).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 16384, []", "10, 16384, [LARGE_PAGES]", "10, 4096, [NO_DEVICE]"})
+    void triesADeviceAndRemovesIt(int status, int pageBytes, String drawbacks) throws IOException {
+        write("proc/drbd", "version: 8.4.11");
+        program("bin/id", "echo 0");
+        program("bin/getconf", "echo " + pageBytes);
+        program("lib/drbd/drbdsetup-84", "echo $1 >>$ROOT/calls; [ $1 != new-minor ] || exit " + status);
+
+        assertThat(observe("").drawbacks()).hasToString(drawbacks);
+        assertThat(root.resolve("calls")).hasContent("new-resource\nnew-minor\ndown");
+    }
+
+    @Test
+    void aHostWithReplicasNeedsDrbdInItsNextKernel() throws IOException {
+        program("bin/uname", "echo 6.8.0-99-generic");
+        program("bin/apt-cache", "");
+        for (String release : List.of("6.8.0-99-generic", "6.8.0-100-generic", "6.9.0-1-raspi")) {
+            write("lib/modules/" + release + "/kernel/loop.ko", "");
+        }
+        LinuxScript check = LinuxScript.requireDrbdInNextKernel();
+        var _ = run(check);
+
+        write("proc/drbd", " 0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----");
+        assertThatThrownBy(() -> run(check)).hasMessageContaining("linux-modules-extra-6.8.0-100-generic");
+        write("lib/modules/6.8.0-100-generic/modules.dep", "kernel/drivers/block/drbd/drbd.ko.zst:");
+        var _ = run(check);
+    }
+
     private ReplicationFacts observe(String link) throws IOException {
-        return ReplicationFacts.run(
-                LinuxScript.replicationFacts(root + "/data", link),
-                Map.of("ROOT", root.toString(), "PATH", root + "/bin:/usr/bin:/bin"));
+        return run(LinuxScript.replicationFacts(root + "/data", link));
+    }
+
+    private ReplicationFacts run(LinuxScript script) throws IOException {
+        return ReplicationFacts.run(script, Map.of("ROOT", root.toString(), "PATH", root + "/bin:/usr/bin:/bin"));
     }
 
     private void program(String name, String script) throws IOException {

@@ -3,11 +3,13 @@ package io.skep.agent.exec;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.wire.Config;
 import io.skep.wire.LogSubscriptionOptions;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.Secret;
 import io.skep.wire.Task;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +43,9 @@ public interface TaskExecutor {
      * changed.
      */
     default void setDescriptionListener(Runnable listener) {}
+
+    /** Adds the node's images and its support for replication. Never waits; a change calls that listener too. */
+    default void describeStorage(NodeDescription.Builder description, InetAddress advertisedAddress) {}
 
     /** Sets the one listener that is called, on any thread and every few seconds, while the runtime does not work. */
     default void setOutageListener(Consumer<RuntimeOutage> listener) {}

@@ -34,6 +34,7 @@ public final class KnownManagers {
     private final Map<Peer, Double> weights = new LinkedHashMap<>();
     private final Map<Peer, Long> lastTries = new LinkedHashMap<>();
     private long tries;
+    private @Nullable Peer current;
 
     public KnownManagers(RandomGenerator random) {
         this.random = random;
@@ -74,6 +75,16 @@ public final class KnownManagers {
                 weights.putIfAbsent(peer, 0.0);
             }
         }
+    }
+
+    /** Records the manager with which the node has a session; null when that ends. */
+    public synchronized void setCurrent(@Nullable Peer peer) {
+        current = peer;
+    }
+
+    /** Returns the manager of the node's session, or else picks one. */
+    public synchronized @Nullable Peer pickCurrent() {
+        return current == null ? pick() : current;
     }
 
     /** Picks a manager, or null when none is known. */

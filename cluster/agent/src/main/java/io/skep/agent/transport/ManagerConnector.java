@@ -11,4 +11,9 @@ public interface ManagerConnector {
      * @throws IOException if no manager is known
      */
     ManagerTransport.Connection open() throws IOException;
+
+    /** Like {@link #open}, but prefers the manager of the node's session, because any other may have just been lost. */
+    default ManagerTransport.Connection openCurrent() throws IOException {
+        return open();
+    }
 }

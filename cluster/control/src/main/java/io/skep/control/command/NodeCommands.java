@@ -27,13 +27,23 @@ import io.skep.wire.RegisterNode;
 import io.skep.wire.RemoveNodeRequest;
 import io.skep.wire.UpdateNodeRequest;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /** Handles the commands that register, update, promote, demote and remove nodes. */
 final class NodeCommands {
     private final NodeLiveness liveness;
     private final Supplier<List<Member>> members;
+
+    /**
+     * By node ID, its latest versions that differ only in its background checks. A client that has read one of them may
+     * still update the node, because the docker CLI does not retry.
+     */
+    private final Map<String, VersionRange> equivalentVersions = new HashMap<>();
+
+    private record VersionRange(long first, long last) {}
 
     NodeCommands(NodeLiveness liveness, Supplier<List<Member>> members) {
         this.liveness = liveness;
@@ -65,7 +75,17 @@ final class NodeCommands {
         liveness.registered(after, command.getManagerId(), now);
         NewerCopies.report(transaction, now, after, command.getVolumeMarksList());
         ProxyCommands.followLanDomain(transaction, after);
+        if (Nodes.differInChecksOnly(node, after)) {
+            equivalentVersions.put(
+                    node.getId(), new VersionRange(oldestEquivalentVersion(node), transaction.version()));
+        }
         return CommandResults.of(after.equals(node) ? node : transaction.put(Kind.NODE, after));
+    }
+
+    private long oldestEquivalentVersion(Node node) {
+        long version = node.getMeta().getVersion().getIndex();
+        VersionRange range = equivalentVersions.get(node.getId());
+        return range != null && range.last() == version ? range.first() : version;
     }
 
     CommandResult update(Transaction transaction, UpdateNodeRequest request) {
@@ -102,7 +122,12 @@ final class NodeCommands {
         if (demoted) {
             requireQuorumWithout(state, node);
         }
-        Lookups.requireVersion(Kind.NODE, node, true, request.getNodeVersion());
+        long given = request.getNodeVersion().getIndex();
+        if (given < oldestEquivalentVersion(node)
+                || given > node.getMeta().getVersion().getIndex()) {
+            Lookups.requireVersion(Kind.NODE, node, true, request.getNodeVersion());
+        }
+        equivalentVersions.remove(node.getId());
         Node.Builder updated = node.toBuilder()
                 .setSpec(wanted.toBuilder().setMembership(node.getSpec().getMembership()));
         // A demoted manager stays one until it has left the quorum.
@@ -173,6 +198,7 @@ final class NodeCommands {
                             + "; move, restore or release them first (see \"skep volume ls\"), or use --force");
         }
         NodeRemoval.remove(transaction, now, node);
+        equivalentVersions.remove(id);
         return CommandResults.ofId(id);
     }
 }

@@ -12,8 +12,16 @@ import java.util.stream.Stream;
 public final class ImagesInUse {
     private ImagesInUse() {}
 
-    /** Returns the images of a node's tasks, and those that it has to pull for a deployment. */
+    /** Returns the images of a node's tasks, and those that it has to pull for a deployment or as a standby. */
     public static Stream<String> ofNode(ClusterState state, String nodeId) {
+        Stream<String> standby = Stream.ofNullable(state.nodes().get(nodeId))
+                .flatMap(node -> node.getStandbyDutiesList().stream())
+                .flatMap(duty -> Stream.ofNullable(state.services().get(duty.getServiceId())))
+                .map(service -> image(service.getSpec()));
+        return Stream.concat(ofTasksAndDeployments(state, nodeId), standby);
+    }
+
+    private static Stream<String> ofTasksAndDeployments(ClusterState state, String nodeId) {
         return Stream.concat(
                 state.tasksOfNode(nodeId).stream()
                         .map(task -> task.getSpec().getContainer().getImage()),

@@ -51,4 +51,16 @@ public final class Nodes {
                 || !before.getSpec().equals(after.getSpec())
                 || !before.getDescription().equals(after.getDescription());
     }
+
+    /** Returns whether two versions of a node differ, but only in the results of its background checks. */
+    public static boolean differInChecksOnly(Node before, Node after) {
+        return !before.getDescription().equals(after.getDescription())
+                && withoutChecks(before).equals(withoutChecks(after));
+    }
+
+    private static Node withoutChecks(Node node) {
+        Node.Builder rest = node.toBuilder().clearMeta();
+        rest.getDescriptionBuilder().clearHeldImages().clearReplication().clearStandbyChecks();
+        return rest.build();
+    }
 }

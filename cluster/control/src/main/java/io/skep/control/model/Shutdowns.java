@@ -5,6 +5,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.wire.Cluster;
+import io.skep.wire.ReplicaPair;
 import org.jspecify.annotations.Nullable;
 
 /** Queries about {@code skep cluster shutdown}. */
@@ -34,5 +35,16 @@ public final class Shutdowns {
     public static boolean awaits(ClusterState state, String nodeId) {
         ShutdownRecord shutdown = current(state);
         return shutdown != null && shutdown.bootIds().containsKey(nodeId);
+    }
+
+    /** Returns whether all tasks have stopped, and the hosts are being powered off. */
+    public static boolean isPoweringOff(ClusterState state) {
+        ShutdownRecord shutdown = current(state);
+        return shutdown != null && shutdown.phase() == ShutdownRecord.Phase.OFF;
+    }
+
+    /** Returns whether a primary has to step down. Otherwise a standby that is powered off first would be outdated. */
+    public static boolean demotes(ClusterState state, ReplicaPair pair) {
+        return pair.getState() == ReplicaPair.State.IN_SYNC && !pair.getManual() && isPoweringOff(state);
     }
 }

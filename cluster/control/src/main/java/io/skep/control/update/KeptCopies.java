@@ -196,18 +196,41 @@ public final class KeptCopies {
     /** Returns the parts of a copy that an abandoned rollback has not restored. */
     private static void giveBack(Transaction transaction, StackUpdate rollback) {
         StackUpdate undone = transaction.state().stackUpdates().get(rollback.getUndoes());
-        List<String> nodes =
-                works(rollback, Copy.COMPLETE).map(NodeWork::getNodeId).toList();
-        if (undone != null && !rollback.getKeptSuffix().isEmpty() && !nodes.isEmpty()) {
-            StackUpdate.Builder next = undone.toBuilder().clearCopyEnd();
-            next.getNodesBuilderList().stream()
-                    .filter(work -> nodes.contains(work.getNodeId()))
-                    .forEach(work -> work.setCopy(Copy.COMPLETE));
+        List<String> remaining = volumes(rollback, Copy.COMPLETE);
+        if (undone != null && !rollback.getKeptSuffix().isEmpty() && !remaining.isEmpty()) {
+            StackUpdate.Builder next = undone.toBuilder()
+                    .clearCopyEnd()
+                    .clearNodes()
+                    .addAllNodes(without(undone.getNodesList(), remaining));
+            // Only the rollback's record has followed a failover.
+            works(rollback, Copy.COMPLETE)
+                    .forEach(work -> next.addNodes(undone.getNodesList().stream()
+                            .filter(taken -> taken.getNodeId().equals(work.getNodeId()))
+                            .findFirst()
+                            .orElse(NodeWork.getDefaultInstance())
+                            .toBuilder()
+                            .setNodeId(work.getNodeId())
+                            .clearVolumes()
+                            .addAllVolumes(work.getVolumesList())
+                            .setCopy(Copy.COMPLETE)));
             transaction.put(Kind.STACK_UPDATE, next.build());
         }
     }
 
     static Stream<NodeWork> works(StackUpdate update, Copy copy) {
         return update.getNodesList().stream().filter(work -> work.getCopy() == copy);
+    }
+
+    /** Returns the work that is left without some volumes. */
+    static List<NodeWork> without(List<NodeWork> works, List<String> volumes) {
+        return works.stream()
+                .map(work -> work.toBuilder()
+                        .clearVolumes()
+                        .addAllVolumes(work.getVolumesList().stream()
+                                .filter(claim -> !volumes.contains(claim.getName()))
+                                .toList())
+                        .build())
+                .filter(work -> work.getVolumesCount() > 0)
+                .toList();
     }
 }

@@ -95,10 +95,12 @@ public final class UpdateOperations {
         return work.getVolumesList().stream().map(VolumeClaim::getName).toList();
     }
 
-    /** Gives the kept copies of a volume the name, generation and node to which its checkpoints have gone with it. */
+    /**
+     * Gives the complete copies of a volume the name, generation and node to which its checkpoints have gone with it.
+     */
     public static void follow(Transaction transaction, VolumeRecord before, VolumeRecord after) {
         for (StackUpdate update : transaction.state().stackUpdates().values()) {
-            for (int i = 0; update.hasFinishedAt() && i < update.getNodesCount(); i++) {
+            for (int i = 0; i < update.getNodesCount(); i++) {
                 NodeWork work = update.getNodes(i);
                 int at = names(work).indexOf(before.getName());
                 if (at >= 0
@@ -129,6 +131,16 @@ public final class UpdateOperations {
                         .setCopy(Copy.COMPLETE)
                         .setBytes(0));
         to.addVolumes(VolumeRecords.newClaim(volume, List.of()));
+        if (update.getPhase() == Phase.RESTORING) {
+            // A node runs each operation once, and its report on the former one would not cover this volume.
+            int attempt = 1
+                    + update.getNodesList().stream()
+                            .mapToInt(NodeWork::getAttempt)
+                            .max()
+                            .orElseThrow();
+            from.setAttempt(attempt);
+            to.setAttempt(attempt);
+        }
         if (from.getVolumesCount() == 0) {
             to.setBytes(to.getBytes() + from.getBytes());
             next.removeNodes(workIndex);

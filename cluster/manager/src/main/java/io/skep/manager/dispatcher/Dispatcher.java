@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.skep.control.data.ExpectedPaths;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.Shutdowns;
 import io.skep.control.volume.UpdateOperations;
 import io.skep.control.volume.node.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;
@@ -453,7 +454,8 @@ public final class Dispatcher implements AutoCloseable {
             Event<Cluster> cluster = event.as(Kind.CLUSTER);
             if (cluster != null) {
                 applyLongerHeartbeatPeriod(cluster);
-                if (affectsSessionMessage(cluster.before(), cluster.after())) {
+                if (affectsSessionMessage(cluster.before(), cluster.after())
+                        || Shutdowns.isPoweringOff(commit.before()) != Shutdowns.isPoweringOff(commit.after())) {
                     managersChanged();
                 }
             }

@@ -1,23 +1,24 @@
 package io.skep.manager.relay;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Timestamp;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.ImageCopies;
+import io.skep.control.model.ImageKeepers;
 import io.skep.control.model.ImagesInUse;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.ProtoTimes;
 import io.skep.manager.rpc.Causes;
 import io.skep.manager.rpc.RpcCaller;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus;
 import io.skep.store.Consensus.Member;
-import io.skep.wire.Cluster;
 import io.skep.wire.ClusterImagesGrpc;
+import io.skep.wire.HeldImage;
 import io.skep.wire.ImagePart;
 import io.skep.wire.ImageTurn;
 import io.skep.wire.ImageTurnsGrpc;
@@ -55,11 +56,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Up to {@value #NODES_MAX} nodes are queried in parallel for an image, and the result is cached for a few seconds.
  * Data is streamed at the pace of the requesting node. A worker may pull only the images of its own tasks and
- * deployments. A blob that was fetched with registry credentials is served only to a pull with the same credentials.
+ * deployments, and those that it has to keep. A blob that was fetched with registry credentials is served only to a
+ * pull with the same credentials.
  *
  * <p>Blobs are verified by digest, so any node may serve them. Tags cannot be verified, and the node that resolves one
  * decides which code runs. Managers therefore take precedence. A worker's tag is used only if no manager has it and,
- * with access control enabled, only if the worker has the label that permits pushing.
+ * with access control enabled, only if the worker has the label that permits pushing. A node that is lost still counts
+ * with its last report; see {@link ImageCopies}.
  */
 public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(BlobRelay.class);
@@ -106,6 +109,15 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
             return header("Skep-Credentials");
         }
 
+        ImagePart.Builder firstPart() {
+            return ImagePart.newBuilder()
+                    .setNeedsCredentials(!credentials().isEmpty())
+                    .setMediaType(header("Skep-Media-Type"))
+                    .setDigest(header("Docker-Content-Digest"))
+                    .setSize(Long.parseLong(header("Skep-Size")))
+                    .setNamedAt(ProtoTimes.timestamp(taggedAt()));
+        }
+
         void cancel() {
             call.cancel("response no longer needed", null);
         }
@@ -145,7 +157,8 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
 
     private boolean isAuthorized(RpcCaller caller, String image) {
         return caller.identity().isManager()
-                || ImagesInUse.ofNode(state.get(), caller.nodeId()).anyMatch(image::equals);
+                || ImagesInUse.ofNode(state.get(), caller.nodeId()).anyMatch(image::equals)
+                || ImageKeepers.isCopying(state.get(), caller.nodeId(), image);
     }
 
     /** The stream to the requesting node. Sending blocks until the stream is ready. */
@@ -200,7 +213,7 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
         }
         NodeResponse found = firstAvailable(holders(request.getImage(), false).nodeIds(), request, asking);
         if (found != null) {
-            relay(found, false, reader);
+            relay(found, found.firstPart(), reader);
             return;
         }
         BlockingClientCall<?, ImageTurn> turn = acquirePullLock(request.getDigest(), asking);
@@ -224,15 +237,16 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
         } finally {
             turn.cancel("pull lock released", null);
         }
-        relay(found, false, reader);
+        relay(found, found.firstPart(), reader);
     }
 
     private void serveTag(ReadImageRequest request, String asking, Downstream reader)
             throws StatusException, InterruptedException {
         Holders known = holders(request.getImage(), true);
         ClusterState now = state.get();
-        List<String> others =
-                known.nodeIds().stream().filter(each -> !each.equals(asking)).toList();
+        List<String> others = request.getImage().contains("@")
+                ? List.of()
+                : known.nodeIds().stream().filter(each -> !each.equals(asking)).toList();
         NodeResponse found =
                 newest(others.stream().filter(each -> isManager(each)).toList(), request);
         boolean fromWorker = found == null && known.allManagers();
@@ -240,8 +254,33 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
             found = newest(
                     others.stream().filter(each -> isTrustedWorker(now, each)).toList(), request);
         }
+        HeldImage kept = new ImageCopies(now, request.getImage()).version();
+        if (kept != null
+                && (found == null
+                        || ImageCopies.Rank.of(kept).compareTo(new ImageCopies.Rank(!fromWorker, found.taggedAt()))
+                                > 0)) {
+            // The asking node may have the last copy itself, without the tag.
+            NodeResponse copy = firstAvailable(
+                    known.nodeIds(),
+                    request.toBuilder().setDigest(kept.getDigest()).build(),
+                    "");
+            if (copy != null) {
+                if (found != null) {
+                    found.cancel();
+                }
+                relay(
+                        copy,
+                        copy.firstPart()
+                                .setKept(true)
+                                .setNamedAt(kept.getNamedAt())
+                                .setFallback(kept.getFromWorker() && isManager(asking)),
+                        reader);
+                return;
+            }
+        }
         if (found != null && isPermitted(found, request)) {
-            relay(found, fromWorker && isManager(asking), reader);
+            ImagePart.Builder first = found.firstPart().setFallback(fromWorker && isManager(asking));
+            relay(found, first.setKept(kept != null && kept.getDigest().equals(first.getDigest())), reader);
             return;
         }
         if (found != null) {
@@ -257,15 +296,8 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
 
     private boolean isTrustedWorker(ClusterState state, String nodeId) {
         Node node = state.nodes().get(nodeId);
-        Cluster cluster = state.cluster();
-        return node != null
-                && cluster != null
-                && !isManager(nodeId)
-                && (!cluster.getAccess().getEnabled()
-                        || node.getSpec()
-                                .getAnnotations()
-                                .getLabelsOrDefault(SkepLabel.REGISTRY.key(), "")
-                                .equals("push"));
+
+        return node != null && !isManager(nodeId) && ImageCopies.isTrustedWorker(state, node);
     }
 
     private static boolean isPermitted(NodeResponse answer, ReadImageRequest request) {
@@ -288,21 +320,11 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
     }
 
     /** Relays a node's whole response. */
-    private static void relay(NodeResponse found, boolean fallback, Downstream reader)
+    private static void relay(NodeResponse found, ImagePart.Builder first, Downstream reader)
             throws StatusException, InterruptedException {
         reader.onCancel(found::cancel);
         try {
-            Instant named = found.taggedAt();
-            reader.send(ImagePart.newBuilder()
-                    .setFallback(fallback)
-                    .setNeedsCredentials(!found.credentials().isEmpty())
-                    .setMediaType(found.header("Skep-Media-Type"))
-                    .setDigest(found.header("Docker-Content-Digest"))
-                    .setSize(Long.parseLong(found.header("Skep-Size")))
-                    .setNamedAt(Timestamp.newBuilder()
-                            .setSeconds(named.getEpochSecond())
-                            .setNanos(named.getNano()))
-                    .build());
+            reader.send(first.build());
             while (true) {
                 NodeAnswer part = found.call().read();
                 if (part == null) {

@@ -2,6 +2,7 @@ package io.skep.engine.replica;
 
 import io.skep.common.ReplicaPorts;
 import io.skep.common.ShellWords;
+import io.skep.linux.KernelFile;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +26,11 @@ public final class DrbdHost {
     private static final Path STATUS = Path.of("/proc/drbd");
     private static final Path HANDLER_SETTING = Path.of("/sys/module/drbd/parameters/usermode_helper");
     private static final int HANDLER_LENGTH_MAX = 79;
+    private static final String SETUP = "drbdsetup-84";
+    private static final String TRIAL = "skep_trial";
+
+    /** Above those of replicas. {@code skep doctor} takes the next one. */
+    private static final int TRIAL_MINOR = 1000;
 
     private final Path directory;
     private final Path runDirectory;
@@ -94,12 +100,40 @@ public final class DrbdHost {
         }
     }
 
-    /** Loads the module, and installs the handler. */
-    synchronized void prepare() throws IOException {
-        if (prepared) {
-            return;
+    /** Throws unless drbd-utils is installed. Starts no program. */
+    public static void requireTools() throws IOException {
+        var _ = Programs.find(SETUP);
+    }
+
+    /** Creates and removes a device without a disk. A kernel may have the module, and still refuse that. */
+    public void tryDevice() throws IOException {
+        loadModule();
+        if (status(TRIAL_MINOR) != null) {
+            // A daemon was killed during its trial.
+            var _ = Programs.run(SETUP, "down", TRIAL);
         }
-        var _ = Programs.find("drbdsetup-84");
+        var _ = Programs.run(SETUP, "new-resource", TRIAL);
+        try {
+            var _ = Programs.run(SETUP, "new-minor", TRIAL, Integer.toString(TRIAL_MINOR), "0");
+        } catch (IOException e) {
+            long pageKibibytes = KernelFile.read("/proc/self/smaps").number("KernelPageSize:");
+            throw new IOException(
+                    pageKibibytes > 4
+                            ? "DRBD does not work with the kernel's page size of " + pageKibibytes
+                                    + " KiB; boot a kernel with 4 KiB pages (on a Raspberry Pi 5, add kernel=kernel8.img to /boot/firmware/config.txt)"
+                            : "DRBD cannot create a device; see the kernel's log (" + e.getMessage() + ")",
+                    e);
+        } finally {
+            var _ = Programs.run(SETUP, "down", TRIAL);
+        }
+    }
+
+    private Path handler() throws IOException {
+        return (Files.exists(directory) ? directory.toRealPath() : directory).resolve("handler");
+    }
+
+    private void loadModule() throws IOException {
+        requireTools();
         if (!Files.exists(STATUS)) {
             try {
                 var _ = Programs.run("modprobe", "drbd");
@@ -108,15 +142,24 @@ public final class DrbdHost {
             }
         }
         String status = Files.readString(STATUS, StandardCharsets.ISO_8859_1);
-        Path handler = directory.toRealPath().resolve("handler");
+        Path handler = handler();
         if (!status.startsWith("version: 8.4")) {
             throw new IOException("the host has another DRBD than the kernel's own version 8.4; remove that module");
-        } else if (status.contains(" cs:")
+        } else if (status.lines().anyMatch(line -> line.contains(" cs:") && !line.contains(" cs:Unconfigured"))
                 && !Files.readString(HANDLER_SETTING).strip().equals(handler.toString())) {
             throw new IOException("another program uses DRBD on this host, and DRBD has only one handler");
         } else if (handler.toString().length() > HANDLER_LENGTH_MAX) {
             throw new IOException("DRBD cannot run " + handler + ", whose path is too long; use a shorter data-root");
         }
+    }
+
+    /** Loads the module, and installs the handler. */
+    synchronized void prepare() throws IOException {
+        if (prepared) {
+            return;
+        }
+        loadModule();
+        Path handler = handler();
         Path written = handler.resolveSibling("handler.new");
         Files.writeString(written, handlerScript(runDirectory));
         Files.setAttribute(written, "unix:mode", 0700);

@@ -7,6 +7,7 @@ import io.skep.linux.DiskSync;
 import io.skep.linux.OpenDirectory;
 import io.skep.linux.OpenFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -28,6 +29,9 @@ public final class VolumeCheckpoints {
     private static final String RESERVE = "reserve";
 
     private static final int RESERVE_BYTES = 2 << 20;
+
+    /** In a replica, names the restore that has begun, because the volume with the replaced data does not fail over. */
+    private static final String RESTORED_BY = "restored-by";
 
     private final Volumes volumes;
     private final NameLocks locks = new NameLocks();
@@ -70,18 +74,22 @@ public final class VolumeCheckpoints {
     public boolean restore(Volume volume, String id, String keptSuffix) throws IOException {
         Path data = Path.of(volume.getMountpoint());
         String kept = VolumeStaging.withSuffix(volume.getName(), keptSuffix);
+        Path mark = directory(volume, id).resolve(RESTORED_BY);
         try (var _ = locks.lock(volume.getName())) {
             if (!isRestorable(volume, id)) {
                 // The earlier attempt may have ended before its sync.
                 DiskSync.directory(data.resolveSibling("."));
-                return volumes.find(kept) != null;
+                return Files.exists(mark) ? Files.readString(mark).equals(keptSuffix) : volumes.find(kept) != null;
             }
             releaseReserve(directory(volume, id));
+            if (ReplicaData.includes(volume)) {
+                AtomicFiles.write(mark, keptSuffix.getBytes(StandardCharsets.UTF_8));
+            }
             if (Files.exists(data) && ReplicaData.includes(volume)) {
                 volumes.replicas().moveOut(volume, data, () -> keptDirectory(kept));
             } else if (Files.exists(data)) {
                 rename(data, keptDirectory(kept));
-            } else if (volumes.find(kept) == null) {
+            } else if (!ReplicaData.includes(volume) && volumes.find(kept) == null) {
                 // It tells a repetition which restore has used the checkpoint.
                 var _ = keptDirectory(kept);
             }

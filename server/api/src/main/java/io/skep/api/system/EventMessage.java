@@ -8,6 +8,7 @@ import io.skep.api.json.EnumNames;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineEvent;
 import io.skep.common.Times;
+import io.skep.control.model.Nodes;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.wire.Config;
@@ -69,6 +70,9 @@ public record EventMessage(
             attributes.put("name", ObjectLookup.nodeName(node.object()));
             changed = node.object().getMeta().getUpdatedAt();
             if (node.before() != null && node.after() != null) {
+                if (Nodes.differInChecksOnly(node.before(), node.after())) {
+                    return null;
+                }
                 changes(node.before(), node.after(), attributes);
             }
         } else if (service != null) {

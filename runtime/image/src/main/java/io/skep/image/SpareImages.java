@@ -1,0 +1,130 @@
+package io.skep.image;
+
+import io.skep.image.ImageStore.NameRecord;
+import io.skep.image.ImageStore.ResolvedImage;
+import io.skep.image.ImageStore.Variant;
+import io.skep.image.distribution.DistributionClient;
+import io.skep.image.distribution.RegistryCredentials;
+import io.skep.image.oci.ContentDescriptor;
+import io.skep.image.oci.Reference;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Finds out which images need a copy on a second node, and stores such copies. A copy is named only by its digest,
+ * because a tag on a manager would decide what the next deployment runs. Thread-safe.
+ */
+public final class SpareImages {
+    /** What is known about an image's registry. */
+    public enum Source {
+        PULLABLE,
+        MISSING,
+        UNREACHABLE
+    }
+
+    /**
+     * What a reference stands for on this node.
+     *
+     * @param namedAt when it got that name, here or on the node that it was copied from
+     * @param sizeBytes of its compressed layers
+     */
+    public record Stored(String digest, String platform, long sizeBytes, Instant namedAt, boolean fromWorker) {}
+
+    private static final Pattern LOOPBACK = Pattern.compile("(localhost|127\\.[0-9.]+|\\[::1])(:[0-9]+)?");
+
+    private final ImageStore store;
+    private final ImageUsers users;
+    private final DistributionClient registries;
+    private final ImagePull pull;
+
+    SpareImages(ImageStore store, ImageUsers users, DistributionClient registries, ImagePull pull) {
+        this.store = store;
+        this.users = users;
+        this.registries = registries;
+        this.pull = pull;
+    }
+
+    /** Returns a value that changes whenever a name does. It costs one request to containerd. */
+    public Object revision() {
+        return store.names();
+    }
+
+    public Optional<Stored> find(String reference) {
+        return store.named(reference).map(image -> {
+            Variant variant = image.variant();
+            ImageOrigins.Naming naming =
+                    ImageOrigins.naming(store, image.names().getFirst());
+            return new Stored(
+                    (reference.endsWith(variant.manifest().digest()) ? variant.manifest() : image.target()).digest(),
+                    variant.config().platform().toString(),
+                    variant.document().layers().stream()
+                            .mapToLong(ContentDescriptor::size)
+                            .sum(),
+                    naming.at(),
+                    naming.fromWorker());
+        });
+    }
+
+    /**
+     * Asks the registry of a stored image, unless the image has never been there. One on a loopback address does not
+     * count, because it runs on a node.
+     */
+    public Source check(String reference, String registryAuth) throws InterruptedException {
+        Reference name = ImageNames.parseOrLatest(reference);
+        if (LOOPBACK.matcher(name.domain()).matches()
+                || store.search(reference)
+                        .filter(image -> wasInRegistry(image, name))
+                        .isEmpty()) {
+            return Source.MISSING;
+        }
+        try {
+            return registries
+                            .forPull(name, RegistryCredentials.parse(registryAuth))
+                            .head(name.version())
+                            .isPresent()
+                    ? Source.PULLABLE
+                    : Source.MISSING;
+        } catch (IOException _) {
+            return Source.UNREACHABLE;
+        }
+    }
+
+    private static boolean wasInRegistry(ResolvedImage image, Reference name) {
+        return image.digests().stream().anyMatch(digest -> digest.startsWith(name.familiarRepository() + "@"));
+    }
+
+    /** Returns the name of the copy of one version of an image. */
+    public static String nameOf(String reference, String digest) {
+        return ImageNames.parseOrLatest(reference).withDigest(digest).canonical();
+    }
+
+    /** Fetches one version of an image from other nodes, and unpacks it. */
+    public void copy(String reference, String digest, String platform, String registryAuth)
+            throws IOException, InterruptedException {
+        pull.copy(
+                ImageNames.parse(nameOf(reference, digest)),
+                reference,
+                platform,
+                RegistryCredentials.parse(registryAuth));
+    }
+
+    /** Removes the name of a copy unless a container or one of the references needs it; returns whether it is gone. */
+    public boolean release(String name, Collection<String> needed) {
+        NameRecord record = store.name(name).orElse(null);
+        if (record == null) {
+            return true;
+        } else if (needed.stream()
+                        .anyMatch(
+                                reference -> reference.endsWith(record.target().digest()))
+                || !Variant.usersOf(store.variants(record.target()), users.users())
+                        .isEmpty()) {
+            return false;
+        }
+        store.removeNames(List.of(record), false);
+        return true;
+    }
+}

@@ -534,6 +534,9 @@ final class Daemon {
         if (executor != null && proxy != null) {
             hostShutdown.stopContainersIfNeeded(swarmNode, executor, proxy);
         }
+        if (executor != null) {
+            executor.releaseLeases();
+        }
         if (swarmNode != null) {
             swarmNode.releaseFloatingAddress();
         }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,14 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the containers that backups have paused. A marker file exists throughout each pause, so that a daemon that was
- * killed unpauses the container at its next start. Backups of several volumes may share a pause. Thread-safe.
+ * Tracks the containers that backups and copies have paused. A marker file exists throughout each pause, so that a
+ * daemon that was killed unpauses the container at its next start. Backups of several volumes may share a pause.
+ * Thread-safe.
  */
 final class BackupPauses {
     private static final Logger LOG = LoggerFactory.getLogger(BackupPauses.class);
 
     private final Supplier<Containers> containers;
     private final Path directory;
+    private final Predicate<String> lacksLease;
     private final Map<String, Integer> users = new ConcurrentHashMap<>();
     private final Map<String, Long> sinceNanos = new ConcurrentHashMap<>();
 
@@ -38,8 +41,14 @@ final class BackupPauses {
         void close();
     }
 
-    /** @param directory for the marker files; it must survive a daemon restart, but not a reboot */
-    BackupPauses(Supplier<Containers> containers, Path directory) {
+    /**
+     * Creates the tracker.
+     *
+     * @param directory for the marker files; it must survive a daemon restart, but not a reboot
+     * @param lacksLease whether a container must stay paused until a later {@link #recover}; see {@link LeasedWriters}
+     */
+    BackupPauses(Supplier<Containers> containers, Path directory, Predicate<String> lacksLease) {
+        this.lacksLease = lacksLease;
         this.containers = containers;
         this.directory = directory;
     }
@@ -52,8 +61,10 @@ final class BackupPauses {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 String id = String.valueOf(file.getFileName());
-                if (!users.containsKey(id)) {
-                    LOG.info("backup: unpausing a container after an interrupted backup: container.id={}", id);
+                if (!users.containsKey(id) && !lacksLease.test(id)) {
+                    LOG.info(
+                            "unpausing a container after an interrupted backup or copy, or a lapsed lease: container.id={}",
+                            id);
                     unpause(id);
                 }
             }
@@ -75,7 +86,7 @@ final class BackupPauses {
             Files.createDirectories(directory);
             for (Container container : wanted) {
                 boolean running = container.record().getState().getStatus() == ContainerStatus.RUNNING;
-                if (running || users.containsKey(container.id())) {
+                if (running || users.containsKey(container.id()) || Files.exists(directory.resolve(container.id()))) {
                     held.add(container.id());
                     users.merge(container.id(), 1, Integer::sum);
                     sinceNanos.putIfAbsent(container.id(), System.nanoTime());
@@ -98,7 +109,9 @@ final class BackupPauses {
         for (String id : ids) {
             if (users.computeIfPresent(id, (_, count) -> count == 1 ? null : count - 1) == null) {
                 sinceNanos.remove(id);
-                uninterruptibly(() -> unpause(id));
+                if (!lacksLease.test(id)) {
+                    uninterruptibly(() -> unpause(id));
+                }
             }
         }
     }

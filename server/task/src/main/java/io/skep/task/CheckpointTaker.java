@@ -6,6 +6,7 @@ import io.skep.agent.exec.TaskFailure;
 import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.copy.TreeSize;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeCheckpoints;
 import io.skep.engine.volume.Volumes;
@@ -185,8 +186,9 @@ final class CheckpointTaker implements VolumeWorker {
 
     /** Gives each volume an empty directory on its own file system. A replica first grows to hold the copy. */
     private void stage(List<Volume> missing, Map<Path, List<Volume>> byDirectory) throws IOException {
-        List<Volume> local =
-                missing.stream().filter(volume -> !ReplicaData.includes(volume)).toList();
+        List<Volume> local = missing.stream()
+                .filter(volume -> !ReplicaData.includes(volume) && !ExternalData.includes(volume))
+                .toList();
         if (!local.isEmpty()) {
             Path directory = volumes.get()
                     .staging()
@@ -199,6 +201,8 @@ final class CheckpointTaker implements VolumeWorker {
             if (ReplicaData.includes(volume)) {
                 byDirectory.put(ReplicaData.openStaging(volume), List.of(volume));
                 volumes.get().replicas().reserve(volume, Path.of(volume.getMountpoint()));
+            } else if (ExternalData.includes(volume)) {
+                byDirectory.put(ReplicaData.openStaging(volume), List.of(volume));
             }
         }
     }

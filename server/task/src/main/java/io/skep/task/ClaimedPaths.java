@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -66,6 +67,23 @@ final class ClaimedPaths {
         return found;
     }
 
+    /** Returns the volumes and the outermost host paths, by {@link #source}. */
+    static Map<String, VolumeClaim> roots(VolumeOperation operation) {
+        Map<String, VolumeClaim> roots = new TreeMap<>();
+        volumes(operation).forEach(claim -> roots.put(source(claim), claim));
+        outermost(operation).forEach(claim -> roots.put(source(claim), claim));
+        return roots;
+    }
+
+    /** Returns the host path, or the name of the volume. */
+    static String source(VolumeClaim claim) {
+        return claim.getHostPath().isEmpty() ? claim.getName() : claim.getHostPath();
+    }
+
+    static String title(VolumeClaim claim) {
+        return claim.getHostPath().isEmpty() ? "volume " + claim.getName() : claim.getHostPath();
+    }
+
     static boolean contains(VolumeClaim outer, VolumeClaim inner) {
         return Path.of(inner.getHostPath()).startsWith(outer.getHostPath());
     }
@@ -76,17 +94,7 @@ final class ClaimedPaths {
         for (VolumeClaim claim : outermost(operation)) {
             BoundPath path = BoundPath.of(claim.getHostPath());
             Path real = path.real();
-            Path own = engineRoot.toRealPath();
-            if (!MountLabels.isReplaceable(real.toString()) || real.startsWith(own) || own.startsWith(real)) {
-                throw new IOException(
-                        real + " has files of the system or of Skep; keep the data in a directory of its own");
-            } else if (Files.exists(real)
-                    && !Files.isDirectory(real)
-                    && (!Files.isRegularFile(real) || HostMounts.isMounted(real))) {
-                throw new IOException(
-                        real + " is a special or mounted file, which cannot be replaced; mount its directory instead");
-            }
-            path.requireNoMountsBelow();
+            requireReplaceable(path);
             for (VolumeClaim other : all(operation)) {
                 if (contains(claim, other)
                         != BoundPath.of(other.getHostPath()).real().startsWith(real)) {
@@ -97,6 +105,21 @@ final class ClaimedPaths {
             found.put(claim, path);
         }
         return found;
+    }
+
+    void requireReplaceable(BoundPath path) throws IOException {
+        Path real = path.real();
+        Path own = engineRoot.toRealPath();
+        if (!MountLabels.isReplaceable(real.toString()) || real.startsWith(own) || own.startsWith(real)) {
+            throw new IOException(
+                    real + " has files of the system or of Skep; keep the data in a directory of its own");
+        } else if (Files.exists(real)
+                && !Files.isDirectory(real)
+                && (!Files.isRegularFile(real) || HostMounts.isMounted(real))) {
+            throw new IOException(
+                    real + " is a special or mounted file, which cannot be replaced; mount its directory instead");
+        }
+        path.requireNoMountsBelow();
     }
 
     /** Returns the running containers that have a matching mount of a path, or of one below it. */

@@ -297,6 +297,7 @@ final class EngineController implements TaskController {
         TaskContainer wanted = TaskContainer.of(task, executor.node());
         CreateContainer create = SharedVolumeAccess.withLabels(wanted.create(), task);
         requireMountSources(create.getHostConfig(), cancellation);
+        executor.sourceLeases().admit(task);
         executor.volumes().require(task);
         executor.volumes()
                 .requireNoneInDocker(
@@ -394,6 +395,7 @@ final class EngineController implements TaskController {
             TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
             requireMountSources(found.record().getHostConfig(), cancellation);
             executor.certificates().write(task);
+            executor.sourceLeases().admit(task);
             executor.volumes().mark(task);
             cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
             writeTrees(cancellation, _ -> executor.trees().beforeStart(task, found));
@@ -404,6 +406,7 @@ final class EngineController implements TaskController {
                 executor.networkConfigurer().apply();
                 executor.networks().ensure(task);
                 launch(found);
+                executor.sourceLeases().afterStart();
             } catch (EngineException e) {
                 // The provider may have stopped since the check.
                 TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
@@ -641,6 +644,7 @@ final class EngineController implements TaskController {
     private void stop(Container found, String signal, Duration timeout) throws InterruptedException {
         executor.networks().withdraw(task, found);
         try {
+            executor.sourceLeases().beforeStop(found);
             found.stop(signal, timeout);
         } catch (EngineException e) {
             if (e.kind() != EngineException.Kind.NOT_MODIFIED && e.kind() != EngineException.Kind.NOT_FOUND) {

@@ -10,6 +10,7 @@ import io.skep.agent.exec.TaskLogSink;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.common.EngineEvent;
+import io.skep.common.ReplicaPorts;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.files.FileTreeSource;
 import io.skep.engine.Engine;
@@ -39,6 +40,7 @@ import io.skep.wire.Secret;
 import io.skep.wire.Task;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,6 +75,8 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final EngineReplicas replicas;
     private final BackupPauses backupPauses;
     private final SharedVolumeAccess sharedVolumes;
+    private final SourceLeases sourceLeases;
+    private final LeaseGuard leaseGuard;
     private final ContainerAttachments attachments;
     private final NodeNetworkConfigurer networkConfigurer;
     private final TaskImages images;
@@ -174,8 +178,21 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.backupPauses = volumeJobs.pauses();
         this.sharedVolumes = new SharedVolumeAccess(fences);
         this.replicas = new EngineReplicas(volumesDirectory, execRoot, volumes, containers);
+        Path periodic = PeriodicWorkers.directory(volumesDirectory);
+        this.sourceLeases = new SourceLeases(
+                periodic, new LeasedWriters(containers, backupPauses, fences.freezer(execRoot), execRoot));
+        this.leaseGuard = new LeaseGuard(periodic.resolve("guard.pb"), SourceLeases.TAKEOVER_DELAY);
         this.volumeOperator = new EngineVolumeOperator(
-                containers, volumes, this.volumes, volumeJobs, images, volumesDirectory, execRoot, replicas);
+                containers,
+                volumes,
+                this.volumes,
+                volumeJobs,
+                images,
+                volumesDirectory,
+                execRoot,
+                replicas,
+                sourceLeases,
+                leaseGuard);
         this.images = images;
         this.imageKeeper = new ImageKeeper(spareImages, volumesDirectory.resolveSibling("kept-images"));
         this.volumeDrivers = volumeDrivers;
@@ -304,6 +321,8 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     public void configureNode(NodeAddresses addresses, NetworkAttacher networkPlaces, ManagerConnector managers) {
         connector = managers;
         sharedVolumes.setManagers(managers);
+        sourceLeases.setManagers(managers);
+        leaseGuard.setAddress(new InetSocketAddress(addresses.listen(), ReplicaPorts.LEASE));
         peers.accept(new ClusterImagePeers(managers));
         imageKeeper.start(managers);
         attachments.setAttacher(networkPlaces);
@@ -371,6 +390,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         Containers all = containers();
         all.beginShutdown();
         replicas.abortFrozenWrites();
+        sourceLeases.beforeHostShutdown();
         List<Callable<@Nullable Void>> withdrawals = new ArrayList<>();
         for (EngineController controller : controllers.values()) {
             withdrawals.add(() -> {
@@ -388,6 +408,19 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
             return controller == null ? container.stopTimeout() : controller.gracePeriod();
         });
         replicas.shutDown();
+    }
+
+    /** Lets the writers of periodically copied data outlast a daemon that stops. Blocks for a few seconds at most. */
+    public void releaseLeases() {
+        try {
+            sourceLeases.beforeDaemonStop();
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    SourceLeases sourceLeases() {
+        return sourceLeases;
     }
 
     Containers containers() {
@@ -506,6 +539,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         // The next cluster that this node joins must not read them.
         containers().taskLogs().clear();
         sharedVolumes.removeAll();
+        sourceLeases.clear();
         replicas.takeAllDown();
         imageKeeper.leave();
         connector = null;
@@ -521,6 +555,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     public void close() throws Exception {
         var _ = imageKeeper.stop();
         sharedVolumes.close();
+        sourceLeases.close();
         subscription.close();
     }
 }

@@ -7,6 +7,7 @@ import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.volume.Volumes;
+import io.skep.engine.volume.WriterFreezer;
 import io.skep.wire.VolumeOperation;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +41,8 @@ final class EngineVolumeJobs {
         this.volumes = volumes;
         this.execs = execs;
         this.directories = ResticDirectories.of(dataRoot, execRoot);
-        this.pauses = new BackupPauses(containers, execRoot.resolve("paused-for-backup"));
+        this.pauses = new BackupPauses(
+                containers, execRoot.resolve("paused-for-backup"), id -> WriterFreezer.hasExpired(execRoot, id));
         Thread.ofVirtual().name("backup-recovery").start(this::recover);
     }
 

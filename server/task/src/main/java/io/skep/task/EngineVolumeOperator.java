@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import io.grpc.Context;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.EngineException;
@@ -49,6 +50,7 @@ final class EngineVolumeOperator implements VolumeOperator {
     private final Path execRoot;
     private final EngineReplicas replicas;
     private final PausedPass pausedPass;
+    private final PeriodicWorkers periodic;
 
     /** Completes when the cancelled operations have ended and their staging directories are out of the way. */
     private CompletableFuture<?> settled = CompletableFuture.completedFuture(null);
@@ -61,7 +63,9 @@ final class EngineVolumeOperator implements VolumeOperator {
             TaskImages images,
             Path volumesDirectory,
             Path execRoot,
-            EngineReplicas replicas) {
+            EngineReplicas replicas,
+            SourceLeases leases,
+            LeaseGuard guard) {
         this.replicas = replicas;
         this.volumesDirectory = volumesDirectory;
         this.execRoot = execRoot;
@@ -77,6 +81,7 @@ final class EngineVolumeOperator implements VolumeOperator {
                         .toList());
         this.volumes = volumes;
         this.users = () -> new VolumeUsers(containers.get(), volumes.get());
+        this.periodic = new PeriodicWorkers(volumes, users, volumesDirectory, paths, pausedPass, leases, guard);
     }
 
     private VolumeWorker worker(VolumeOperation operation, Context context) {
@@ -94,10 +99,8 @@ final class EngineVolumeOperator implements VolumeOperator {
             case DISCARD_CHECKPOINT -> () -> discardCheckpoint(operation);
             case RENAME -> new VolumeRenamer(operation, volumes, users);
             case REPLICA -> new ReplicaConverter(operation, replicas, passes(operation, context));
-            case PERIODIC, KIND_NOT_SET ->
-                () -> {
-                    throw new IOException("this Skep version does not support the operation; upgrade the node");
-                };
+            case PERIODIC -> periodic.worker(operation, context, passes(operation, context));
+            case KIND_NOT_SET -> VolumeWorker.UNSUPPORTED;
         };
     }
 
@@ -138,12 +141,17 @@ final class EngineVolumeOperator implements VolumeOperator {
         if (operation.hasReplica() && !EngineReplicas.isConversion(operation)) {
             return replicas.start(operation, context);
         }
+        Execution lease = periodic.startLease(operation, context);
+        if (lease != null) {
+            return lease;
+        }
         VolumeWorker worker = worker(operation, context);
         CompletableFuture<?> before = settled;
         CompletableFuture<Void> ended = new CompletableFuture<>();
         Thread thread = Thread.ofPlatform().daemon().name("volume-operation").start(() -> {
             try (worker) {
                 before.get();
+                periodic.before(operation);
                 context.report(run(operation, worker)).get();
             } catch (InterruptedException | ExecutionException e) {
                 LOG.debug("volume: operation cancelled: operation.id={}", operation.getId());
@@ -191,11 +199,12 @@ final class EngineVolumeOperator implements VolumeOperator {
                             : operation.getVolumes(0).getName(),
                     DumpFailure.withoutOutput(String.valueOf(e.getMessage())),
                     expected ? null : e);
-            return VolumeReport.newBuilder()
+            return worker.failure()
                     .setState(VolumeReport.State.FAILED)
                     .setError(expected ? String.valueOf(e.getMessage()) : "internal error: " + e)
                     .setMissingBytes(SpaceShortageException.missingBytes(e))
-                    .setRetryable(e instanceof RelayConnection.LostException)
+                    .setRetryable(e instanceof RelayConnection.LostException
+                            || (operation.hasPeriodic() && e instanceof PausedPass.DisturbedException))
                     .build();
         }
     }
@@ -221,7 +230,7 @@ final class EngineVolumeOperator implements VolumeOperator {
         Set<String> staged = operations.stream()
                 .flatMap(operation -> switch (operation.getKindCase()) {
                     case RECEIVE -> Stream.of(operation.getReceive().getMoveId());
-                    case JOB -> Stream.of(operation.getId());
+                    case JOB, PERIODIC -> Stream.of(operation.getId());
                     case CHECKPOINT -> Stream.of(CheckpointTaker.stagingId(operation));
                     default -> Stream.<String>empty();
                 })

@@ -1,13 +1,10 @@
 package io.skep.task;
 
-import io.grpc.StatusRuntimeException;
 import io.skep.agent.transport.ManagerConnector;
-import io.skep.agent.transport.ManagerTransport.Connection;
 import io.skep.common.SharedVolumeTerms;
 import io.skep.engine.volume.WriterFence;
 import io.skep.engine.volume.WriterFences;
 import io.skep.wire.RenewLeasesRequest;
-import io.skep.wire.VolumeLeasesGrpc;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -27,15 +24,13 @@ final class LeaseRenewer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseRenewer.class);
     private static final Duration PERIOD = Duration.ofSeconds(2);
     private static final Duration RETRY = Duration.ofMillis(500);
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final WriterFences fences;
 
-    /** Guards the connection, and keeps an old grant from being applied after a newer denial. */
+    /** Keeps an old grant from being applied after a newer denial. */
     private final ReentrantLock requests = new ReentrantLock(true);
 
-    private volatile @Nullable ManagerConnector managers;
-    private @Nullable Connection connection;
+    private final LeaseClient managers = new LeaseClient();
     private @Nullable Thread thread;
     private boolean closed;
 
@@ -44,7 +39,7 @@ final class LeaseRenewer implements AutoCloseable {
     }
 
     void setManagers(ManagerConnector connector) {
-        managers = connector;
+        managers.setManagers(connector);
     }
 
     /** Starts renewing the leases of the active fences. */
@@ -77,18 +72,18 @@ final class LeaseRenewer implements AutoCloseable {
                     var _ = renew(active);
                     failing = false;
                 } catch (IOException e) {
-                    if (!failing && managers != null) {
+                    if (!failing && managers.knowsManagers()) {
                         LOG.warn("shared volumes: failed to renew leases, retrying: {}", e.getMessage());
                         failing = true;
                     }
                 }
                 active.forEach(LeaseRenewer::ensureWatchdog);
-                Thread.sleep(failing || managers == null ? RETRY : PERIOD);
+                Thread.sleep(failing || !managers.knowsManagers() ? RETRY : PERIOD);
             }
         } catch (InterruptedException e) {
             LOG.debug("shared volumes: stopped renewing leases");
         } finally {
-            disconnect();
+            managers.disconnect();
         }
     }
 
@@ -110,17 +105,12 @@ final class LeaseRenewer implements AutoCloseable {
         try {
             // Computed before the request, so that network delay cannot lengthen the lease.
             long end = WriterFence.uptimeSeconds() + SharedVolumeTerms.LEASE.toSeconds();
-            List<String> granted = VolumeLeasesGrpc.newBlockingStub(connect().channel())
-                    .withDeadlineAfter(TIMEOUT)
-                    .renew(RenewLeasesRequest.newBuilder()
+            List<String> granted = managers.renew(RenewLeasesRequest.newBuilder()
                             .addAllTaskIds(byTask.keySet())
                             .build())
                     .getGrantedTaskIdsList();
             byTask.forEach((taskId, fence) -> apply(taskId, fence, granted.contains(taskId), end));
             return granted;
-        } catch (StatusRuntimeException e) {
-            disconnect();
-            throw new IOException("no manager with a quorum is reachable", e);
         } finally {
             requests.unlock();
         }
@@ -135,29 +125,6 @@ final class LeaseRenewer implements AutoCloseable {
             }
         } catch (IOException e) {
             LOG.warn("shared volumes: failed to store the lease of task {}: {}", taskId, e.toString());
-        }
-    }
-
-    private Connection connect() throws IOException {
-        if (connection == null) {
-            ManagerConnector connector = managers;
-            if (connector == null) {
-                throw new IOException("no manager is known");
-            }
-            connection = connector.open();
-        }
-        return connection;
-    }
-
-    private void disconnect() {
-        requests.lock();
-        try {
-            if (connection != null) {
-                connection.close();
-                connection = null;
-            }
-        } finally {
-            requests.unlock();
         }
     }
 

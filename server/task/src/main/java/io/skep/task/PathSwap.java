@@ -34,9 +34,46 @@ final class PathSwap {
         }
         boolean vacant = Files.isDirectory(staged) && Files.isDirectory(path) && VolumeStaging.isEmpty(path);
         if (Files.exists(path) && !vacant) {
-            rename(path, unused(path.resolveSibling(path.getFileName() + suffix)));
+            rename(path, unused(kept(bound, suffix)));
         }
         rename(staged, path);
+    }
+
+    /** Like {@link #replace} for a directory on another disk, and a path that is no mount point. */
+    static void replaceWithLink(BoundPath bound, Path target, String suffix) throws IOException {
+        Path path = bound.real();
+        if (Files.isDirectory(path) && VolumeStaging.isEmpty(path)) {
+            Files.delete(path);
+        } else if (Files.exists(path)) {
+            rename(path, unused(kept(bound, suffix)));
+        }
+        Files.createSymbolicLink(path, target);
+        DiskSync.directory(path.resolveSibling("."));
+    }
+
+    /** Returns where the former data of a path goes. */
+    static Path kept(BoundPath bound, String suffix) throws IOException {
+        return bound.isMountPoint() ? bound.real().resolve(suffix) : Path.of(bound.real() + suffix);
+    }
+
+    /** Durably moves the application's entries of a mount point into a directory inside it. */
+    static void moveEntries(Path path, Path directory) throws IOException {
+        HostPathStaging.createPrivate(directory);
+        for (Path entry : entries(path, STAYING.asMatchPredicate().negate())) {
+            Files.move(entry, unused(directory.resolve(entry.getFileName())), StandardCopyOption.ATOMIC_MOVE);
+        }
+        DiskSync.directory(directory);
+        DiskSync.directory(path);
+    }
+
+    /** Durably creates the missing directories above a path. */
+    static void createParents(Path path) throws IOException {
+        Path parent = path.getParent();
+        if (parent != null && !Files.isDirectory(parent)) {
+            createParents(parent);
+            Files.createDirectories(parent);
+            DiskSync.directory(parent.resolveSibling("."));
+        }
     }
 
     /** Returns the name that staged data has once a mount point's former entries are out of the way. */
@@ -50,15 +87,8 @@ final class PathSwap {
             if (!Files.isDirectory(staged)) {
                 throw new IOException("the data is a file, and " + path + " is a mount point; unmount it first");
             }
-            List<Path> former = entries(path, STAYING.asMatchPredicate().negate());
-            Path kept = path.resolve(suffix);
-            if (!former.isEmpty()) {
-                HostPathStaging.createPrivate(kept);
-                for (Path entry : former) {
-                    Files.move(entry, unused(kept.resolve(entry.getFileName())), StandardCopyOption.ATOMIC_MOVE);
-                }
-                DiskSync.directory(kept);
-                DiskSync.directory(path);
+            if (!entries(path, STAYING.asMatchPredicate().negate()).isEmpty()) {
+                moveEntries(path, path.resolve(suffix));
             }
             rename(staged, installing);
         }
@@ -88,7 +118,7 @@ final class PathSwap {
         return entries(bound.workDirectory(), Pattern.compile(name + SUFFIX).asMatchPredicate());
     }
 
-    private static Path unused(Path first) {
+    static Path unused(Path first) {
         Path path = first;
         for (int count = 2; Files.exists(path, LinkOption.NOFOLLOW_LINKS); count++) {
             path = first.resolveSibling(first.getFileName() + "-" + count);

@@ -12,10 +12,10 @@ import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.record.ContainerRecord;
-import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Mount;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.NameLocks;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeGeneration;
@@ -255,23 +255,18 @@ final class TaskTrees {
     }
 
     private Path keptDirectory(Volume volume) {
-        if (ReplicaData.includes(volume)) {
-            try {
+        try {
+            if (ReplicaData.includes(volume)) {
                 return Files.createDirectories(ReplicaData.overwritten(volume));
-            } catch (IOException e) {
-                throw EngineException.internal("failed to keep the overwritten or removed files: " + e.getMessage(), e);
             }
+            String kept = volumes.get().staging().keptName(volume.getName());
+            LOG.info(
+                    "volume: setting overwritten or removed files aside: volume.name={} kept.name={}",
+                    volume.getName(),
+                    kept);
+            return ExternalData.createBeside(volumes.get(), volume, kept);
+        } catch (IOException e) {
+            throw EngineException.internal("failed to keep the overwritten or removed files: " + e.getMessage(), e);
         }
-        String name = volume.getName();
-        Volume kept = volumes.get()
-                .create(CreateVolume.newBuilder()
-                        .setName(volumes.get().staging().keptName(name))
-                        .setDriver(Volumes.LOCAL)
-                        .build());
-        LOG.info(
-                "volume: setting overwritten or removed files aside: volume.name={} kept.name={}",
-                name,
-                kept.getName());
-        return Path.of(kept.getMountpoint());
     }
 }

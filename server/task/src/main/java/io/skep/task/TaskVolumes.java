@@ -173,10 +173,20 @@ final class TaskVolumes {
      * generation before it starts.
      */
     synchronized void exchangeData(Volume volume, @Nullable VolumeGeneration expected, Path other) throws IOException {
+        requireGeneration(volume, expected);
+        PathExchange.exchange(Path.of(volume.getMountpoint()), other);
+    }
+
+    /** Like {@link #exchangeData} for a volume on another disk, whose former data is kept there. */
+    synchronized void replaceData(Volume volume, @Nullable VolumeGeneration expected, Path staged) throws IOException {
+        requireGeneration(volume, expected);
+        var _ = volumes.get().staging().replace(staged, volume.getName());
+    }
+
+    private static void requireGeneration(Volume volume, @Nullable VolumeGeneration expected) throws IOException {
         if (!Objects.equals(expected, VolumeGeneration.of(volume))) {
             throw new IOException("a task has started to write to the volume meanwhile; try again");
         }
-        PathExchange.exchange(Path.of(volume.getMountpoint()), other);
     }
 
     /** Marks the volumes that were pinned while their task ran. If that fails, the next task does it. */

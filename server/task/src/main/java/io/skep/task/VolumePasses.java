@@ -177,9 +177,11 @@ final class VolumePasses {
                     : paths.users(claim, MountPoint::getWritable)) {
                 if (includingTasks || !VolumeUsers.isTask(container)) {
                     throw new IOException("container " + VolumeUsers.name(container) + " writes to "
-                            + (isVolume ? "volume " + claim.getName() : claim.getHostPath())
+                            + ClaimedPaths.title(claim)
                             + "; stop it, and start the "
-                            + (operation.hasSend() ? "move" : operation.hasReplica() ? "conversion" : "update")
+                            + (operation.hasSend() || operation.hasPeriodic()
+                                    ? "move"
+                                    : operation.hasReplica() ? "conversion" : "update")
                             + " again");
                 }
             }

@@ -6,6 +6,7 @@ import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
+import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
@@ -76,6 +77,10 @@ final class VolumeRestorer implements VolumeJobWorker.Job {
         // After a restart this may be a second run, and the first run's report can complete the job at any time.
         VolumeGeneration generation = VolumeGeneration.of(existing);
         tasks.requireStopped();
+        if (ExternalData.includes(existing)) {
+            claims.replaceData(existing, generation, staged);
+            return snapshot;
+        }
         String keptName = staging.keptName(name);
         Volume kept = staging.install(
                 staged, CreateVolume.newBuilder().setName(keptName).build());

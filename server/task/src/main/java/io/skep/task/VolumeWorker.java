@@ -8,6 +8,10 @@ import java.util.List;
 
 /** The blocking part of one volume operation. It runs on its own platform thread, which is interrupted to cancel it. */
 interface VolumeWorker extends AutoCloseable {
+    VolumeWorker UNSUPPORTED = () -> {
+        throw new IOException("this Skep version does not support the operation; upgrade the node");
+    };
+
     /** Does the work. Its outcome is reported to the managers. */
     void run() throws IOException, TaskFailure, InterruptedException;
 
@@ -16,6 +20,11 @@ interface VolumeWorker extends AutoCloseable {
 
     /** Returns the operation's own fields for the report of its success. */
     default VolumeReport.Builder result() {
+        return VolumeReport.newBuilder();
+    }
+
+    /** The same for the report of its failure. */
+    default VolumeReport.Builder failure() {
         return VolumeReport.newBuilder();
     }
 

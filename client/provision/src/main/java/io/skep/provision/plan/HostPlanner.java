@@ -1,5 +1,6 @@
 package io.skep.provision.plan;
 
+import io.skep.common.ReplicaPorts;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.FirewallRule;
 import io.skep.provision.host.HostFacts;
@@ -69,6 +70,7 @@ final class HostPlanner {
             }
             if (canHoldReplicas) {
                 skepSources.forEach(source -> rules.add(new FirewallRule(source, FirewallRule.REPLICA_PORTS, "tcp")));
+                skepSources.forEach(source -> rules.add(new FirewallRule(source, ReplicaPorts.LEASE, "udp")));
             }
             rules.addAll(ProxyPlanner.rules(host, proxyPorts, sources));
             rules.addAll(new ProxyPlanner(inventory).tunnelRules(host, observed.cluster()));

@@ -2,6 +2,7 @@ package io.skep.provision.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.ReplicaPorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -83,11 +84,12 @@ final class ReplicationScriptsTest {
     void ufwGetsTheRangeAndLosesOnlySkepsRule() throws IOException {
         FirewallRule ipv4 = new FirewallRule("192.168.1.0/24", FirewallRule.REPLICA_PORTS, "tcp");
         FirewallRule ipv6 = new FirewallRule("2001:db8::5", FirewallRule.REPLICA_PORTS, "tcp");
+        FirewallRule lease = new FirewallRule("192.168.1.0/24", ReplicaPorts.LEASE, "udp");
         FirewallRule owners = new FirewallRule("192.168.2.7", FirewallRule.REPLICA_PORTS, "tcp");
         sh("ufw allow from 192.168.2.7 to any port 7800:7899 proto tcp");
 
-        run(LinuxScript.openFirewall(machine(), "eth0", List.of(ipv4, ipv6)));
-        assertThat(machine().firewallRules()).containsExactlyInAnyOrder(ipv4, ipv6, owners);
+        run(LinuxScript.openFirewall(machine(), "eth0", List.of(ipv4, ipv6, lease)));
+        assertThat(machine().firewallRules()).containsExactlyInAnyOrder(ipv4, ipv6, lease, owners);
 
         run(LinuxScript.closeReplicaPorts("ufw"));
         assertThat(machine().firewallRules()).containsExactly(owners);

@@ -61,7 +61,7 @@ final class PlannedChangesTest {
             ``                               | node: worker, state: null                | elm: start skepd
             ``                               | node: worker, restartPending: true       | elm: restart skepd
             ``                               | node: worker, digest: stale              | elm: install a certificate for 192.168.1.12, elm; restart skepd
-            ``                               | node: worker, firewall: ufw              | elm: add 8 rules to ufw
+            ``                               | node: worker, firewall: ufw              | elm: add 9 rules to ufw
             engine: docker                   | node: worker, firewall: ufw              | elm: add 7 rules to ufw
             ``                               | node: worker, replicationPackages: [drbd-utils, kmod] | elm: install drbd-utils, kmod for replicated volumes
             engine: docker                   | node: worker, replicationPackages: [drbd-utils] | ``
@@ -149,7 +149,8 @@ final class PlannedChangesTest {
                         new FirewallRule(source, 7946, "udp"),
                         new FirewallRule(source, 4789, "udp"),
                         new FirewallRule(source, 0, "esp"),
-                        new FirewallRule(source, "7800-7899", "tcp"));
+                        new FirewallRule(source, "7800-7899", "tcp"),
+                        new FirewallRule(source, 7800, "udp"));
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.skep.control.volume.node.VolumeOperations;
 import io.skep.manager.rpc.AsyncResponses;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
+import io.skep.wire.PeriodicOrder;
 import io.skep.wire.VolumeFrame;
 import io.skep.wire.VolumeOperation;
 import java.util.LinkedHashMap;
@@ -19,7 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the source and the target of a volume move, which both call this manager because either may be behind NAT.
+ * Connects the source and the target of a volume move or of a periodic pass, which both call this manager because
+ * either may be behind NAT.
  *
  * <p>A node is accepted only with its own operation of a move's current attempt, and the connection ends with that
  * attempt. Nodes accept no connections, so there is no other way to a volume's data. Frames are requested only while
@@ -127,6 +129,10 @@ public final class VolumeRelay {
                     close(AsyncResponses.status(failure).getStatus());
                 } else if (operation != null && operation.hasSend()) {
                     pair(operation.getSend().getMoveId(), "/send", "/receive");
+                } else if (hasRole(operation, PeriodicOrder.Role.SEND)) {
+                    pair(passId(), "/send", "/receive");
+                } else if (hasRole(operation, PeriodicOrder.Role.RECEIVE)) {
+                    pair(passId(), "/receive", "/send");
                 } else if (operation != null
                         && !operation.getReceive().getRelayId().isEmpty()) {
                     pair(operation.getReceive().getMoveId(), "/receive", "/send");
@@ -135,6 +141,16 @@ public final class VolumeRelay {
                             "node " + nodeId + " has no part in an active move of this volume"));
                 }
             }
+        }
+
+        private static boolean hasRole(@Nullable VolumeOperation operation, PeriodicOrder.Role role) {
+            return operation != null
+                    && operation.hasPeriodic()
+                    && operation.getPeriodic().getRole() == role;
+        }
+
+        private String passId() {
+            return first.getOperationId().substring(0, first.getOperationId().lastIndexOf('/'));
         }
 
         private void pair(String moveId, String role, String peerRole) {

@@ -100,6 +100,9 @@ final class LocalDriver implements VolumeDriver {
      */
     private @Nullable Volume recover(Path home, String name) throws IOException {
         Path data = home.resolve(DATA);
+        if (Files.isSymbolicLink(data) && ExternalData.isData(Files.readSymbolicLink(data))) {
+            data = Files.readSymbolicLink(data);
+        }
         if (HostMounts.isMounted(data)) {
             throw new IOException("it is damaged; unmount " + data + ", and create the volume again");
         }
@@ -147,11 +150,18 @@ final class LocalDriver implements VolumeDriver {
                 .setMountpoint((data == null ? home.resolve(DATA) : data).toString())
                 .build();
         if (Files.exists(home)) {
-            remove(volume, true);
+            removeHome(home);
         }
         Path prepared = replacement == null ? Files.createDirectory(home) : replacement;
         Files.setAttribute(prepared, "unix:mode", 0701);
         AtomicFiles.write(prepared.resolve(RECORD), volume.toByteArray());
+        if (ExternalData.includes(volume)) {
+            // For those who look here without reading the record.
+            for (String name : List.of(DATA, VolumeGeneration.FILE)) {
+                Files.createSymbolicLink(
+                        prepared.resolve(name), ExternalData.home(volume).resolve(name));
+            }
+        }
         if (replacement != null) {
             Files.move(replacement, home, StandardCopyOption.ATOMIC_MOVE);
         }
@@ -211,6 +221,9 @@ final class LocalDriver implements VolumeDriver {
         Path data = Path.of(volume.getMountpoint());
         if (ReplicaData.includes(volume) && !ReplicaData.isMounted(volume)) {
             throw new IOException("it is replicated, and this node is not its primary now");
+        }
+        if (ExternalData.includes(volume) && !Files.isDirectory(data)) {
+            throw new IOException(data + " is missing; mount its disk");
         }
         if (hasDevice(volume)) {
             try (var _ = locks.lock(volume.getName())) {
@@ -301,7 +314,13 @@ final class LocalDriver implements VolumeDriver {
         if (hasDevice(volume)) {
             unmountDevice(volume);
         }
-        Path home = directory.resolve(volume.getName());
+        removeHome(directory.resolve(volume.getName()));
+        if (ExternalData.includes(volume)) {
+            AtomicFiles.deleteTree(ExternalData.home(volume));
+        }
+    }
+
+    private void removeHome(Path home) throws IOException {
         // First, because it frees the block that the rename may need on a full disk.
         AtomicFiles.delete(home.resolve(RECORD));
         if (Files.exists(home)) {

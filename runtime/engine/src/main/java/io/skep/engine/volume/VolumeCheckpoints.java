@@ -87,6 +87,8 @@ public final class VolumeCheckpoints {
             }
             if (Files.exists(data) && ReplicaData.includes(volume)) {
                 volumes.replicas().moveOut(volume, data, () -> keptDirectory(kept));
+            } else if (Files.exists(data) && ExternalData.includes(volume)) {
+                rename(data, ExternalData.createBeside(volumes, volume, kept));
             } else if (Files.exists(data)) {
                 rename(data, keptDirectory(kept));
             } else if (!ReplicaData.includes(volume) && volumes.find(kept) == null) {

@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
 public record VolumeGeneration(String uid, long number) {
     private static final Logger LOG = LoggerFactory.getLogger(VolumeGeneration.class);
 
-    private static final String FILE = "generation";
+    static final VolumeGeneration UNCLAIMED = new VolumeGeneration("unclaimed", 0);
+    static final String FILE = "generation";
     private static final Pattern CONTENT = Pattern.compile("(\\S+) ([0-9]{1,18})\\s*");
 
     /** Returns whether a volume's data is in this node's own volume directory. */
@@ -96,8 +97,13 @@ public record VolumeGeneration(String uid, long number) {
     /** Marks a volume durably. A replica needs no mark, because only the current one is mounted. */
     public void mark(Volume volume) throws IOException {
         if (!ReplicaData.includes(volume)) {
-            AtomicFiles.write(file(volume), (uid + " " + number + "\n").getBytes(StandardCharsets.ISO_8859_1));
+            markHome(ExternalData.home(volume));
         }
+    }
+
+    /** Marks the directory around a volume's data, also before it becomes the volume's. */
+    public void markHome(Path home) throws IOException {
+        AtomicFiles.write(home.resolve(FILE), (uid + " " + number + "\n").getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /**
@@ -106,7 +112,7 @@ public record VolumeGeneration(String uid, long number) {
      */
     public static void markUnclaimed(Volume volume) throws IOException {
         if (!isMarked(volume)) {
-            new VolumeGeneration("unclaimed", 0).mark(volume);
+            UNCLAIMED.mark(volume);
         }
     }
 

@@ -56,11 +56,16 @@ public final class VolumeHandover {
             throw new IOException("volume " + sourceName + " is missing");
         }
         Path from = data(source);
-        Volume volume = create(target);
+        Volume volume = create(source, target);
         Path to = data(volume);
+        if (ExternalData.includes(source) != ExternalData.includes(volume)) {
+            throw new IOException(
+                    "volume " + target.getName() + " exists on another disk than " + sourceName + "; remove it first");
+        }
         if (Files.isDirectory(to) && !VolumeStaging.isEmpty(to)) {
             // A rename replaces only an empty directory.
-            Path kept = data(create(CreateVolume.newBuilder().setName(keptName).build()));
+            Path kept = data(
+                    create(volume, CreateVolume.newBuilder().setName(keptName).build()));
             Files.move(to, kept, StandardCopyOption.ATOMIC_MOVE);
             syncParent(kept);
         }
@@ -89,9 +94,8 @@ public final class VolumeHandover {
         syncParent(data(volumes.require(target.getName())));
     }
 
-    private Volume create(CreateVolume request) throws IOException {
-        Volume volume =
-                volumes.create(request.toBuilder().setDriver(Volumes.LOCAL).build());
+    private Volume create(Volume neighbour, CreateVolume request) throws IOException {
+        Volume volume = ExternalData.createBeside(volumes, neighbour, request);
         DiskSync.directory(data(volume).resolveSibling(".."));
         return volume;
     }

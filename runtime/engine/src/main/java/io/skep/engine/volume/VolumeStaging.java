@@ -88,6 +88,17 @@ public final class VolumeStaging {
             throw new IOException("volume " + volume.getName() + " has a device on this node; remove it first");
         } else if (ReplicaData.includes(volume)) {
             throw new IOException("volume " + volume.getName() + " is still replicated on this node; try again");
+        } else if (ExternalData.includes(volume)) {
+            // The new data is on the engine's own disk, so this becomes an ordinary volume.
+            Path home = Files.createTempDirectory(scratch(), IMPORT);
+            Objects.requireNonNullElse(VolumeGeneration.of(volume), VolumeGeneration.UNCLAIMED)
+                    .markHome(home);
+            Files.move(staged, ExternalData.dataIn(home), StandardCopyOption.ATOMIC_MOVE);
+            ExternalData.moveIn(
+                    volumes,
+                    request.toBuilder().putAllLabels(volume.getLabelsMap()).build(),
+                    home);
+            return volumes.require(volume.getName());
         }
         if (VolumeGeneration.isVacant(volume)
                 && !volume.getLabelsMap()
@@ -127,6 +138,11 @@ public final class VolumeStaging {
             VolumeGeneration.markUnclaimed(
                     install(staged, CreateVolume.newBuilder().setName(name).build()));
             return "";
+        } else if (ExternalData.includes(volume)) {
+            String keptName = keptName(name);
+            var _ = ExternalData.setAside(volumes, volume, keptName);
+            var _ = install(staged, CreateVolume.newBuilder().setName(name).build());
+            return keptName;
         }
         VolumeGeneration.markUnclaimed(volume);
         Volume kept = install(
@@ -147,7 +163,7 @@ public final class VolumeStaging {
         return unused;
     }
 
-    static String withSuffix(String name, String suffix) {
+    public static String withSuffix(String name, String suffix) {
         return name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + suffix;
     }
 

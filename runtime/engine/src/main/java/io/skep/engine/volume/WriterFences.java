@@ -51,6 +51,11 @@ public final class WriterFences {
         }
     }
 
+    /** Returns the leases of periodic copies, which use the same script. */
+    public WriterFreezer freezer(Path execRoot) {
+        return new WriterFreezer(execRoot, script);
+    }
+
     public SharedRoot root() {
         return root;
     }

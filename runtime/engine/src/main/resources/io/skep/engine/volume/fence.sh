@@ -6,6 +6,9 @@
 #          system, which may hang.
 #        fence.sh holder MARKER DATA
 #          Runs under flock. Reads "PID START" and waits for that process to exit, then flushes DATA and removes MARKER.
+#        fence.sh freezer DIRECTORY
+#          For periodic copies; see WriterFreezer. Each file in DIRECTORY/writers names a file in DIRECTORY/leases and
+#          the control file of a cgroup, which is frozen while that lease is overdue. Exits when no writer is left.
 #
 # START is the process's start time, which tells it from a later one with its PID.
 set -f
@@ -21,7 +24,50 @@ alive() {
   [ "${20-}" = "$start" ]
 }
 
+# usage: set_frozen CONTROL_FILE CGROUP_V2_VALUE CGROUP_V1_VALUE
+set_frozen() {
+  case $1 in
+    */cgroup.freeze) echo "$2" >"$1" ;;
+    *) echo "$3" >"$1" ;;
+  esac
+}
+
+# skepd has two seconds to pause the writer itself.
+overdue() {
+  read -r lease _ <"writers/$1" || return 1
+  read -r end <"leases/$lease" || end=0
+  read -r now _ </proc/uptime
+  ! [ $((${now%.*} - 2)) -lt "$end" ]
+}
+
 case $1 in
+  freezer)
+    cd "$2" || exit
+    echo ready
+    exec 2>/dev/null
+    set +f
+    while
+      busy=
+      for file in frozen/*; do
+        read -r control <"$file" || continue
+        busy=1
+        overdue "${file#*/}" || {
+          set_frozen "$control" 0 THAWED
+          rm -f -- "$file"
+        }
+      done
+      for file in writers/*; do
+        read -r _ control <"$file" || continue
+        read -r state <"$control" || continue
+        busy=1
+        if { [ "$state" = 0 ] || [ "$state" = THAWED ]; } && overdue "${file#*/}"; then
+          echo "$control" >"frozen/${file#*/}"
+          set_frozen "$control" 1 FROZEN
+        fi
+      done
+      [ -n "$busy" ]
+    do sleep 1; done
+    ;;
   watchdog)
     pid=$3 start=$4
     echo ready

@@ -1,0 +1,168 @@
+package io.skep.task;
+
+import com.google.protobuf.ByteString;
+import io.skep.agent.exec.VolumeOperator;
+import io.skep.wire.GuardRecords;
+import io.skep.wire.LeaseDatagram;
+import io.skep.wire.PeriodicOrder;
+import io.skep.wire.PeriodicReport;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The standby's side of {@link SourceLeases}. It grants leases to a source that reaches no quorum. An order to fence
+ * shows that the managers grant none any more, so it stops too, and reports when the last one has ended.
+ *
+ * <p>Thread-safe. Its port is open only while the node guards a set.
+ */
+final class LeaseGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaseGuard.class);
+
+    private final RecordFile<GuardRecords> records;
+    private final Duration takeoverDelay;
+    private final Set<Guarded> guarded = new HashSet<>();
+    private @Nullable InetSocketAddress address;
+    private @Nullable DatagramSocket socket;
+
+    LeaseGuard(Path file, Duration takeoverDelay) {
+        this.records = RecordFile.openOrReset(file, GuardRecords.parser(), GuardRecords.getDefaultInstance());
+        this.takeoverDelay = takeoverDelay;
+    }
+
+    synchronized void setAddress(InetSocketAddress listen) {
+        address = listen;
+    }
+
+    void setKey(String sourceId, ByteString key) throws IOException {
+        records.update(known -> known.toBuilder().putLeaseKeys(sourceId, key).build());
+    }
+
+    synchronized VolumeOperator.Execution start(VolumeOperation operation, VolumeOperator.Context context) {
+        if (socket == null && address != null) {
+            try {
+                DatagramSocket opened = new DatagramSocket(address);
+                socket = opened;
+                Thread.ofVirtual().name("lease-guard").start(() -> serve(opened));
+            } catch (IOException e) {
+                LOG.warn(
+                        "periodic copy: failed to open UDP port {}, so the loss of the quorum pauses the writers: {}",
+                        address.getPort(),
+                        e.getMessage());
+            }
+        }
+        Guarded set = new Guarded(context);
+        set.update(operation);
+        guarded.add(set);
+        return set;
+    }
+
+    private void serve(DatagramSocket open) {
+        while (!open.isClosed()) {
+            try {
+                respond(open, DirectLease.receive(open));
+            } catch (IOException e) {
+                LOG.debug("periodic copy: failed to grant a lease: {}", e.getMessage());
+            }
+        }
+    }
+
+    private synchronized void respond(DatagramSocket open, DatagramPacket packet) throws IOException {
+        for (Guarded set : guarded) {
+            PeriodicOrder order = set.order;
+            ByteString key = records.get().getLeaseKeysOrDefault(order.getPeerId(), ByteString.EMPTY);
+            LeaseDatagram request = DirectLease.verified(packet, key);
+            if (request != null
+                    && !request.getGranted()
+                    && request.getSetId().equals(order.getSetId())
+                    && !order.getFence()
+                    && order.getEpoch() > records.get().getFencedEpochsOrDefault(order.getSetId(), -1)) {
+                DirectLease.send(
+                        open,
+                        packet.getSocketAddress(),
+                        key,
+                        request.toBuilder().setGranted(true).build());
+            }
+        }
+    }
+
+    private final class Guarded implements VolumeOperator.Execution {
+        private final VolumeOperator.Context context;
+        private PeriodicOrder order = PeriodicOrder.getDefaultInstance();
+        private @Nullable Thread fencing;
+
+        Guarded(VolumeOperator.Context context) {
+            this.context = context;
+        }
+
+        @Override
+        public void update(VolumeOperation operation) {
+            PeriodicOrder next = operation.getPeriodic();
+            synchronized (LeaseGuard.this) {
+                // An older epoch comes from a manager that lags.
+                if (next.getEpoch() > order.getEpoch() || order.getSetId().isEmpty()) {
+                    order = next;
+                    stopFencing();
+                    if (next.getFence()) {
+                        fencing = Thread.ofVirtual().name("lease-fence").start(() -> fence(next));
+                    }
+                }
+            }
+        }
+
+        private void fence(PeriodicOrder ordered) {
+            VolumeReport.Builder report = VolumeReport.newBuilder().setState(VolumeReport.State.READY);
+            report.getPeriodicBuilder().setEvent(PeriodicReport.Event.FENCED).setEpoch(ordered.getEpoch());
+            try {
+                Thread.sleep(ordered.getLeased() ? takeoverDelay : Duration.ZERO);
+                while (!remember(ordered)) {
+                    Thread.sleep(takeoverDelay);
+                }
+                var _ = context.report(report.build());
+            } catch (InterruptedException _) {
+                // The order has changed.
+            }
+        }
+
+        /** The next daemon may get an older order first. */
+        private boolean remember(PeriodicOrder ordered) {
+            try {
+                records.update(known -> known.toBuilder()
+                        .putFencedEpochs(ordered.getSetId(), ordered.getEpoch())
+                        .build());
+                return true;
+            } catch (IOException e) {
+                LOG.warn("periodic copy: failed to record a takeover, retrying: {}", e.getMessage());
+                return false;
+            }
+        }
+
+        private void stopFencing() {
+            if (fencing != null) {
+                fencing.interrupt();
+            }
+        }
+
+        @Override
+        public void cancel() {
+            synchronized (LeaseGuard.this) {
+                stopFencing();
+                guarded.remove(this);
+                if (guarded.isEmpty() && socket != null) {
+                    socket.close();
+                    socket = null;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,235 @@
+package io.skep.e2e.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.EngineKind;
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.Shell;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Protects an app with periodic copies, and takes its node away. It appends each row to a volume and then to a
+ * directory of its project, so a copy that is not of one moment shows. Each worker has its own {@link #projects}.
+ */
+@Tag("privileged")
+class PeriodicCopyTest {
+    private static final String PROJECT = """
+            name: album
+            services:
+              app:
+                image: localhost/bb:1
+                pull_policy: never
+                stop_grace_period: 100ms
+                command:
+                  - sh
+                  - -c
+                  - |
+                    touch /db/rows /photos/rows
+                    echo $$(($$(wc -l </db/rows) - $$(wc -l </photos/rows))) >/tmp/lead
+                    cat /db/rows >/photos/rows
+                    while usleep 50000; do echo row >>/db/rows; echo row >>/photos/rows; done
+                volumes: ["db:/db", "./photos:/photos", "./settings:/settings", "inbox:/inbox"]
+                deploy: {update_config: {monitor: 1s}}
+            volumes: {db: , inbox: }
+            """;
+
+    private final Lab lab = new Lab("copies");
+    private final LabSwarm swarm = new LabSwarm(lab);
+    private final LabHost manager = lab.add(1);
+    private final LabHost home = lab.add(2, "--disk", "4G");
+    private final LabHost standby = lab.add(3, "--disk", "4G");
+    private final Path projects = lab.state().resolve("projects");
+    private final Path usb = lab.state().resolve("usb");
+
+    @BeforeEach
+    void deploy() throws IOException {
+        Files.createDirectories(projects);
+        Files.createDirectories(usb);
+        Path image = lab.state().resolve("image.tar");
+        lab.hosts("image", image.toString(), "localhost/bb:1");
+        lab.hosts().parallelStream().forEach(host -> {
+            if (host.equals(manager)) {
+                host.start(EngineKind.SKEP);
+            } else {
+                boot(host);
+                host.load(image);
+            }
+        });
+        swarm.init(manager);
+        List.of(home, standby).forEach(host -> swarm.join(host, "worker"));
+        swarm.assertAllReady(manager);
+        shell(standby, "mkfs.ext4 -q %1$s.img 1G; mount -o loop %1$s.img %1$s".formatted(usb));
+        Path file = Files.writeString(lab.state().resolve("compose.yaml"), PROJECT);
+        shell(
+                home,
+                "mkdir -p album/photos; cd album; cp " + file + " .; echo dark >settings; echo beach >photos/first;"
+                        + " DOCKER_HOST=" + manager.socket() + " " + System.getProperty("skep.home")
+                        + "/bin/skep compose up -d --wait");
+    }
+
+    @AfterEach
+    void close() {
+        lab.close();
+    }
+
+    @Test
+    void failsOverAfterAPowerCutAndReturnsHome() {
+        protect("--accept-loss=1h");
+        inTask(home, "echo copied >/photos/second");
+        copyNow().expect();
+        inTask(home, "echo late >/photos/third; sync /photos/third /photos");
+
+        lab.losePower(List.of(home));
+        awaitApp(standby);
+        assertThat(inTask(standby, "cat /settings /photos/first /photos/second; test ! -e /photos/third"))
+                .isEqualTo("dark\nbeach\ncopied");
+        assertThat(shell(standby, "realpath album/photos")).startsWith(usb.toString());
+
+        home.powerOn();
+        boot(home);
+        Await.untilPrints(() -> manager.skep("volume", "inspect", projects + "/album/photos"), "third");
+        assertThat(home.docker("ps", "-q").expect()).isEmpty();
+        inTask(standby, "echo away >/photos/fourth; echo away >/db/note");
+        manager.skep("stack", "failback", "album").expect();
+
+        assertThat(inTask(home, "cat /db/note")).isEqualTo("away");
+        assertThat(shell(home, "cat album/photos/fourth album/photos.replaced-*/third"))
+                .isEqualTo("away\nlate");
+    }
+
+    @Test
+    void theOldWriterHasStoppedBehindAPartitionAndWithoutItsDaemon() {
+        protect("--accept-loss=1h");
+
+        home.disconnect();
+        awaitApp(standby);
+        String rows = rows(home);
+        assertThat(home.docker("ps", "--format={{.State}}").expect()).isEqualTo("paused");
+        home.reconnect();
+        Await.untilPrintsOnly(() -> home.docker("ps", "-q"), "");
+        assertThat(rows(home)).isEqualTo(rows);
+
+        protect();
+        standby.kill();
+        awaitApp(home);
+        rows = rows(standby);
+        standby.restart();
+        Await.untilPrintsOnly(() -> standby.docker("ps", "-q"), "");
+        assertThat(rows(standby)).isEqualTo(rows);
+    }
+
+    @Test
+    void theAppOutlastsItsLeaseWithoutTheManagerOrAfterAnOrderlyStop() {
+        protect();
+
+        manager.kill();
+        awaitWritesBeyondALease();
+        manager.restart();
+        copyNow().expect();
+        home.stop();
+        awaitWritesBeyondALease();
+
+        assertThat(manager.skep("stack", "failover", "album", "-y").expectFailure())
+                .contains("--node-is-off");
+    }
+
+    @Test
+    void noFailedPassHarmsTheCopy() {
+        inTask(home, "echo letter >/inbox/scan");
+        protect();
+
+        inTask(home, "rm /inbox/scan");
+        assertThat(copyNow().expectFailure()).contains("has been emptied");
+        assertThat(shell(standby, "cat " + usb + "/skep-standby/album_inbox-*/data/scan"))
+                .isEqualTo("letter");
+        manager.skep("volume", "replicate", "album_inbox", "--accept-empty").expect();
+
+        shell(home, "cd album; mv photos real; mkdir photos; touch photos/fresh");
+        assertThat(copyNow().expectFailure()).contains("is not the directory that was copied before");
+        shell(home, "cd album; rm -r photos; mv real photos");
+
+        shell(standby, "umount " + usb);
+        assertThat(copyNow().expectFailure()).contains(usb + ", which is not mounted");
+        shell(standby, "mount -o loop %1$s.img %1$s; fallocate -l 900M %1$s/filler".formatted(usb));
+        inTask(home, "head -c 100000000 /dev/urandom >/photos/film");
+        assertThat(copyNow().expectFailure()).contains("free up space");
+
+        home.impair(0, 200, 0);
+        shell(standby, "rm " + usb + "/filler");
+        manager.skep("volume", "replicate", "album_db", "--now", "--detach").expect();
+        Await.until(
+                "a part of the film has arrived",
+                LabSwarm.SOON,
+                () -> !shell(standby, "find " + usb + " -path '*/staged/*' -size +1M")
+                        .isEmpty(),
+                standby::diagnostics);
+        lab.losePower(List.of(home));
+        Await.untilContains(() -> swarm.node(manager, home), "Down");
+        manager.skep("stack", "failover", "album", "-y").expect();
+
+        awaitApp(standby);
+        assertThat(inTask(standby, "ls /photos")).isEqualTo("first\nrows");
+    }
+
+    private void boot(LabHost host) {
+        shell(
+                host,
+                "mkdir -p %1$s; mount --bind %1$s $PWD"
+                        .formatted(host.directory().resolve("data/projects")));
+        host.startWithContainers(List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"));
+    }
+
+    private void protect(String... options) {
+        manager.skep(Stream.concat(
+                                Stream.of("stack", "protect", "album", "-y", "--standby-dir=" + usb),
+                                Stream.of(options))
+                        .toArray(String[]::new))
+                .expect();
+    }
+
+    private Shell.Result copyNow() {
+        return manager.skep("volume", "replicate", "album_db", "--now");
+    }
+
+    /** Waits until the app runs on a host, and checks that it has found the data of one moment. */
+    private void awaitApp(LabHost host) {
+        Await.untilEquals(
+                "the app has moved",
+                LabSwarm.SOON,
+                List.of("album_app.1 " + host.name()),
+                () -> swarm.runningTasks(manager, "album_app"));
+        assertThat(inTask(host, "until [ -s /tmp/lead ]; do usleep 10000; done; cat /tmp/lead"))
+                .isIn("0", "1");
+    }
+
+    /** These rows take at least 18 seconds. */
+    private void awaitWritesBeyondALease() {
+        int wanted = Integer.parseInt(rows(home)) + 360;
+        Await.untilMatches(
+                "the app keeps writing", LabSwarm.SOON, () -> Integer.parseInt(rows(home)), rows -> rows > wanted);
+    }
+
+    private String rows(LabHost host) {
+        return shell(host, "wc -l <album/photos/rows");
+    }
+
+    private String inTask(LabHost host, String script) {
+        return host.docker("exec", host.docker("ps", "-q").expect(), "sh", "-ec", script)
+                .expect();
+    }
+
+    private String shell(LabHost host, String script) {
+        return host.exec("sh", "-ec", "cd " + projects + "; " + script).expect();
+    }
+}

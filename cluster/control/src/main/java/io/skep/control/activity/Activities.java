@@ -42,10 +42,13 @@ public final class Activities {
                         || event.kind() == Kind.STACK_UPDATE;
     }
 
-    /** Returns whether a volume has a record that must stay until an operation has ended. */
+    /**
+     * Returns whether a volume has a record that must stay until an operation has ended, or for its periodic copies.
+     */
     public static boolean needRecord(ClusterState state, String name) {
         VolumeRecord volume = state.volumes().get(name);
-        return volume != null && (RecordedActivities.relyOn(volume) || new Activities(state).isBusy(name));
+        return volume != null
+                && (RecordedActivities.relyOn(volume) || volume.hasPeriodic() || new Activities(state).isBusy(name));
     }
 
     /** Returns the running and the waiting activities. */

@@ -10,17 +10,20 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.scheduler.NodeFit;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumeAdoption;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.rename.VolumeRenames;
+import io.skep.control.volume.replica.PeriodicCommands;
 import io.skep.control.volume.replica.ReplicaCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ChangePeriodicCopy;
 import io.skep.wire.Cluster;
 import io.skep.wire.CommandResult;
 import io.skep.wire.Node;
@@ -75,21 +78,32 @@ final class VolumeCommands {
             }
             case REPLICATE ->
                 ReplicaCommands.replicate(transaction, require(transaction.state(), command), command.getReplicate());
+            case PERIODIC -> {
+                return PeriodicCommands.handle(
+                        transaction,
+                        now,
+                        require(transaction.state(), command),
+                        command.getPeriodic(),
+                        ids,
+                        NodeFit.RULES);
+            }
             case CHECK -> {
                 // The loops receive the survey of every accepted command.
             }
             case RENAME -> {
                 return CommandResults.ofId(VolumeRenames.start(transaction, now, command.getRename(), ids));
             }
-            case PERIODIC, REPAIR_FROM, CHANGE_NOT_SET -> throw Lookups.invalidArgument();
+            case REPAIR_FROM, CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
         return CommandResults.ofId(command.getName());
     }
 
     private static void remove(Transaction transaction, VolumeRecord volume) {
         VolumeRecords.requireUnused(transaction.state(), volume.getName());
-        if (Replicas.hasReplicas(volume)) {
-            ReplicaCommands.remove(transaction, volume);
+        if (Replicas.hasReplicas(volume) || volume.hasPeriodic()) {
+            ReplicaCommands.remove(
+                    transaction,
+                    volume.toBuilder().clearPeriodicWish().clearProtection().build());
         } else {
             transaction.remove(Kind.VOLUME, volume.getName());
         }
@@ -149,6 +163,17 @@ final class VolumeCommands {
         if (!imported && Replicas.isHolder(volume, node.getId())) {
             ReplicaCommands.adopt(transaction, now, volume, node);
             return;
+        } else if (!volume.hasHold() && PeriodicCommands.adoptsCopy(volume, node.getId())) {
+            // As with any adoption, the administrator answers for the previous owner.
+            PeriodicCommands.failOver(
+                    transaction,
+                    now,
+                    volume,
+                    ChangePeriodicCopy.FailOver.newBuilder()
+                            .setSourceIsOff(true)
+                            .build(),
+                    NodeFit.RULES);
+            return;
         }
         if (volume.getStaleCopiesList().stream()
                 .anyMatch(copy -> copy.getDeleting() && copy.getNodeId().equals(node.getId()))) {
@@ -171,8 +196,9 @@ final class VolumeCommands {
     }
 
     private static void removeCopy(Transaction transaction, UpdateVolume command) {
-        VolumeRecord volume = require(transaction.state(), command);
         String nodeId = command.getRemoveCopy().getNodeId();
+        PeriodicCommands.removeCopies(transaction, require(transaction.state(), command), nodeId);
+        VolumeRecord volume = require(transaction.state(), command);
         if (Replicas.hasReplicas(volume)) {
             ReplicaCommands.removeKept(transaction, VolumeRecords.withoutCopy(volume, nodeId), nodeId);
         } else if (VolumeRecords.hasStaleCopy(volume, nodeId)) {

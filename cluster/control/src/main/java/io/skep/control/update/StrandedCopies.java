@@ -1,6 +1,8 @@
 package io.skep.control.update;
 
 import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.Move;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.StackUpdate;
@@ -21,7 +23,7 @@ public final class StrandedCopies {
 
     /** Returns the stacks with such a copy. Those in a replica move with it. */
     public static List<String> stacks(ClusterState state, VolumeMove move) {
-        if (move.getSwitchover()
+        if ((move.getSwitchover() && Move.records(state, move).stream().noneMatch(PeriodicCopies::isActive))
                 || move.getPhase() == VolumeMove.Phase.FAILED
                 || move.getPhase() == VolumeMove.Phase.CANCELLED) {
             return List.of();

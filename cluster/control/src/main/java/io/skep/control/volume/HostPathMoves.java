@@ -88,7 +88,7 @@ public final class HostPathMoves {
     }
 
     /** Returns which other service's files a move would replace, or null. The node sees only those that are running. */
-    static @Nullable String occupied(ClusterState state, VolumeRecord volume, Node target) {
+    public static @Nullable String occupied(ClusterState state, VolumeRecord volume, Node target) {
         for (Service service : state.services().values()) {
             for (Mount mount : ManagedBinds.binds(service.getSpec().getTask()).toList()) {
                 String path = MountLabels.normalized(mount.getSource());
@@ -135,7 +135,10 @@ public final class HostPathMoves {
      * Returns why only the owner's command may move a host path, or null if a service has asked for drains to do so.
      */
     static @Nullable String drainObstacle(ClusterState state, VolumeRecord volume) {
-        if (isListed(
+        if (PeriodicCopies.hasCopy(volume) && volume.getPeriodicWish().hasAcceptedLoss()) {
+            // It would fail over when the node is switched off, and lose writes.
+            return null;
+        } else if (isListed(
                 state,
                 volume,
                 (service, target) -> !MountLabels.projectDirectory(service.getLabelsMap(), target)
@@ -202,7 +205,7 @@ public final class HostPathMoves {
                     path = path.substring(0, path.lastIndexOf('/'))) {
                 for (DataUse use : DataRecords.uses(state, path)) {
                     VolumeRecord volume = DataRecords.pinning(state, path, use);
-                    if (volume != null && volume.hasMove()) {
+                    if (volume != null && (volume.hasMove() || volume.hasPeriodic())) {
                         found.add(volume);
                     }
                 }

@@ -86,12 +86,22 @@ public final class Move {
         VolumeMove.Builder next = move.toBuilder().clearVolumes();
         volumes.forEach(
                 volume -> next.addVolumesBuilder().setName(volume.getName()).setGeneration(volume.getGeneration()));
-        if (volumes.stream().allMatch(volume -> Replicas.isReplicated(volume) != move.getSwitchover())) {
-            next.setSwitchover(!move.getSwitchover())
-                    .setRetention(
-                            ProtoTimes.toProto(next.getSwitchover() ? Duration.ZERO : VolumeGroup.RETENTION_DEFAULT));
+        boolean switchover = suits(volumes, true);
+        if (switchover != move.getSwitchover() && suits(volumes, switchover)) {
+            next.setSwitchover(switchover)
+                    .setRetention(ProtoTimes.toProto(
+                            volumes.stream().allMatch(Replicas::isReplicated)
+                                    ? Duration.ZERO
+                                    : VolumeGroup.RETENTION_DEFAULT));
         }
         return next.build();
+    }
+
+    /** Returns whether volumes can move by a switchover, or by a copy of the move's own. */
+    public static boolean suits(List<VolumeRecord> volumes, boolean switchover) {
+        return switchover
+                ? volumes.stream().allMatch(PeriodicCopies::usesStandby)
+                : volumes.stream().noneMatch(Replicas::isReplicated);
     }
 
     /** Returns whether all volumes are still the generations that the move copies. */
@@ -163,15 +173,31 @@ public final class Move {
 
     /** The new epoch voids an earlier attempt's report that the primary has stepped down. */
     public void startDemotion() {
-        write(enter(Phase.FINAL_COPY), volume -> Replicas.enter(volume, ReplicaPair.State.IN_SYNC, now));
+        write(
+                enter(Phase.FINAL_COPY),
+                volume -> Replicas.isReplicated(volume)
+                        ? Replicas.with(
+                                Replicas.enter(volume, ReplicaPair.State.IN_SYNC, now),
+                                ReplicaPair.Builder::clearPrimaryError)
+                        : volume);
     }
 
     public void completeSwitchover() {
         ClusterState state = transaction.state();
-        write(completed(), volume -> Replicas.swapped(state, released(volume), ReplicaPair.State.IN_SYNC, now));
-        for (VolumeRecord after : records(transaction.state(), move)) {
-            UpdateOperations.follow(
-                    transaction, Objects.requireNonNull(state.volumes().get(after.getName())), after);
+        Instant expiry = now.plus(ProtoTimes.duration(move.getRetention()));
+        for (VolumeRecord before : records(state, move)) {
+            VolumeRecord volume =
+                    released(before).toBuilder().setMove(completed()).build();
+            if (Replicas.isReplicated(volume)) {
+                Replicas.putMoved(transaction, before, Replicas.swapped(state, volume, ReplicaPair.State.IN_SYNC, now));
+            } else {
+                PeriodicCopies.put(
+                        transaction,
+                        StaleCopyReaper.withExpiry(
+                                PeriodicCopies.takenOver(state, volume, move.getDraining(), now),
+                                move.getSourceId(),
+                                expiry));
+            }
         }
     }
 
@@ -215,7 +241,7 @@ public final class Move {
         }
         write(
                 ended,
-                volume -> move.getRetainedOnTargetList().contains(volume.getName())
+                volume -> move.getSwitchover() || move.getRetainedOnTargetList().contains(volume.getName())
                         ? released(volume)
                         : StaleCopyReaper.withExpiry(released(volume), move.getTargetId(), now));
     }

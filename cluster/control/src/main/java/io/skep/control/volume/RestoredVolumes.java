@@ -30,8 +30,11 @@ public final class RestoredVolumes {
      */
     public static VolumeRecord restore(VolumeRecord volume, Duration lost) {
         // A move, restore or deletion that was pending in the backup could now destroy newer data on a surviving node.
-        VolumeRecord.Builder idle =
-                volume.toBuilder().clearMove().clearRename().clearJob().clearHold();
+        VolumeRecord.Builder idle = PeriodicCopies.restored(volume, lost).toBuilder()
+                .clearMove()
+                .clearRename()
+                .clearJob()
+                .clearHold();
         idle.getStaleCopiesBuilderList().forEach(copy -> copy.clearExpiresAt().clearDeleting());
         if (volume.getKind() == VolumeRecord.Kind.PINNED) {
             // Without an owner, no node had this generation yet.

@@ -29,11 +29,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pinned volumes of one node that can only move together, because tasks connect them.
+ * Pinned volumes of one node that can only move together, because tasks connect them, or because they are the
+ * periodically copied data of one stack.
  *
  * @param volumes sorted by name
  * @param tasks the newest desired task of each slot that mounts one of them, with its service's current placement
@@ -49,10 +51,15 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         private final ClusterState state;
         private final NetworkGroups networkGroups;
         private final Map<String, List<Task>> tasksByVolume = new HashMap<>();
+        private final Map<String, List<VolumeRecord>> periodicByStack;
 
         public Finder(ClusterState state) {
             this.state = state;
             this.networkGroups = new NetworkGroups(state);
+            this.periodicByStack = state.volumes().values().stream()
+                    .filter(volume -> PeriodicCopies.isActive(volume)
+                            && !volume.getStack().isEmpty())
+                    .collect(Collectors.groupingBy(VolumeRecord::getStack));
             for (Service service : state.services().values()) {
                 if (NamedMount.mayHaveAny(service) && !TaskStates.isGlobal(service)) {
                     add(service);
@@ -96,6 +103,11 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
                     continue;
                 }
                 open.addAll(HostPathMoves.overlapping(state, volume));
+                if (PeriodicCopies.isActive(volume)) {
+                    periodicByStack.getOrDefault(volume.getStack(), List.of()).stream()
+                            .filter(other -> other.getNodeId().equals(sourceId))
+                            .forEach(open::add);
+                }
                 for (Task task : withNetworkGroups(tasksByVolume.getOrDefault(volume.getName(), List.of()))) {
                     if (tasks.put(task.getId(), task) == null) {
                         VolumePlacement.of(state, task).volumes().stream()
@@ -123,6 +135,11 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         return volumes.stream().anyMatch(Replicas::isReplicated);
     }
 
+    /** Returns whether a move makes its target the standby, and then exchanges the roles. */
+    private boolean switchesOver() {
+        return volumes.stream().allMatch(PeriodicCopies::usesStandby);
+    }
+
     /** Returns why the volumes cannot move to any node now, or null. */
     @Nullable
     public String obstacle(ClusterState state) {
@@ -135,12 +152,14 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
                         + "; wait, or run \"skep volume move " + name + " --cancel\"";
             } else if (ofPath != null) {
                 return ofPath;
-            } else if (isReplicated() && !volume.getHostPath().isEmpty()) {
+            } else if (PeriodicCopies.set(volume).hasTakeover()) {
+                return "volume " + name + " is failing over; try again afterwards";
+            } else if (isReplicated() && !volume.getHostPath().isEmpty() && !PeriodicCopies.isActive(volume)) {
                 return "replicated volumes cannot move together with the host path " + volume.getHostPath()
                         + "; copy it into a volume with \"skep volume import\"";
             } else if (Replicas.isConverting(volume)) {
                 return "volume " + name + " is being converted; try again afterwards";
-            } else if (isReplicated() && !Replicas.isReplicated(volume)) {
+            } else if (isReplicated() && !PeriodicCopies.usesStandby(volume)) {
                 return "replicated and pinned volumes cannot move together; run \"skep volume replicate " + name + "\"";
             } else if (volume.getAmbiguous()) {
                 return "volume " + name + " exists on several nodes; choose one with \"skep volume adopt " + name
@@ -200,9 +219,10 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
             if (occupied != null) {
                 return occupied;
             }
+            boolean setAside = PeriodicCopies.isActive(volume) && switchesOver();
             for (StaleCopy copy : volume.getStaleCopiesList()) {
                 boolean ofThisMove = VolumeRecords.isMoving(volume) && !copy.getDeleting();
-                if (!copy.getNodeId().equals(target.getId()) || ofThisMove) {
+                if (!copy.getNodeId().equals(target.getId()) || ofThisMove || setAside) {
                     continue;
                 }
                 if (copy.getDeleting()) {
@@ -225,6 +245,10 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         }
         if (hasHostPath() && NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES) {
             return "runs a Skep version that cannot move host paths; upgrade it";
+        }
+        if (volumes.stream().anyMatch(PeriodicCopies::isActive)
+                && NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES) {
+            return "runs a Skep version without periodic copies; upgrade it";
         }
         return NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES
                 ? "runs a Skep version without volume moves; upgrade it"
@@ -252,8 +276,9 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
                 .setSince(ProtoTimes.timestamp(now))
                 .setDraining(draining)
                 .setTasksStay(tasksStay);
-        if (isReplicated()) {
-            move.setSwitchover(true).setRetention(ProtoTimes.toProto(Duration.ZERO));
+        move.setSwitchover(switchesOver());
+        if (volumes.stream().allMatch(Replicas::isReplicated)) {
+            move.setRetention(ProtoTimes.toProto(Duration.ZERO));
         } else if (!move.hasRetention()) {
             move.setRetention(ProtoTimes.toProto(RETENTION_DEFAULT));
         }

@@ -153,6 +153,10 @@ public final class VolumePlacement {
         if (replicated != null) {
             return replicated;
         }
+        VolumeObstacle takeover = PeriodicCopies.obstacle(state, volume);
+        if (takeover != null) {
+            return takeover;
+        }
         VolumeObstacle restored = RestoredVolumes.obstacle(state, volume);
         if (restored != null) {
             return restored;
@@ -315,6 +319,7 @@ public final class VolumePlacement {
 
     private List<Hint> choicesWithoutOwner(VolumeRecord volume, Hint first) {
         List<Hint> choices = new ArrayList<>(List.of(first));
+        choices.addAll(PeriodicCopies.failoverHints(state, volume));
         choices.addAll(BackupRecords.restoreHints(volume));
         choices.add(releaseAllOn(volume.getNodeId()));
         return choices;

@@ -42,7 +42,7 @@ public final class MoveStatus {
         };
     }
 
-    private static String progress(VolumeProgress progress) {
+    static String progress(VolumeProgress progress) {
         if (progress.getPass() == 0) {
             return ": connecting, measuring the volume and checking free space";
         }

@@ -14,7 +14,7 @@ import io.skep.control.notification.NotificationOutbox;
 import io.skep.control.volume.DataArchitecture;
 import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MoveTargetCheck;
-import io.skep.control.volume.Replicas;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.VolumeGroup;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -206,7 +206,7 @@ public final class VolumeDrainer implements Loop {
             MoveTargets targets,
             List<String> excluded,
             Map<String, Integer> incoming) {
-        String standbyId = Replicas.pair(group.volumes().getFirst()).getStandbyId();
+        String standbyId = PeriodicCopies.standbyId(group.volumes().getFirst());
         return state.nodes().values().stream()
                 .filter(node -> !excluded.contains(node.getId()) && targets.rejection(node) == null)
                 .min(targets.byArchitecture()

@@ -7,7 +7,6 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.MoveTargetCheck;
-import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeGroup;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -140,8 +139,7 @@ public final class VolumeMover implements Loop {
             if (state.getPhase() == Phase.WAITING) {
                 awaitNode(move, state, now, "node " + DisplayFormat.name(down) + " is down");
             }
-        } else if (Move.records(cluster, state).stream()
-                .anyMatch(volume -> Replicas.isReplicated(volume) != state.getSwitchover())) {
+        } else if (!Move.suits(Move.records(cluster, state), state.getSwitchover())) {
             if (Move.blocker(cluster, state) == null) {
                 move.end(
                         Phase.FAILED,
@@ -174,7 +172,7 @@ public final class VolumeMover implements Loop {
                 && running.getOrDefault(state.getSourceId(), 0) < MOVES_PER_NODE_MAX
                 && running.getOrDefault(state.getTargetId(), 0) < MOVES_PER_NODE_MAX
                 && Move.blocker(cluster, state) == null) {
-            List<String> relays = relays(cluster, state);
+            List<String> relays = relays(cluster, state.getSourceId(), state.getTargetId());
             if (!relays.isEmpty()) {
                 count(running, state);
                 move.startAttempt(relays.get(state.getAttempt() % relays.size()));
@@ -182,13 +180,13 @@ public final class VolumeMover implements Loop {
         }
     }
 
-    /** Returns the managers, with those of the move first: through them the data crosses the network only once. */
-    private static List<String> relays(ClusterState cluster, VolumeMove move) {
+    /** Returns the managers, with the two nodes first: through them the data crosses the network only once. */
+    public static List<String> relays(ClusterState cluster, String sourceId, String targetId) {
         return cluster.nodes().values().stream()
                 .filter(node -> node.getRole() == NodeRole.MANAGER && !isDown(node))
                 .map(Node::getId)
-                .sorted(Comparator.comparing((String id) -> !id.equals(move.getTargetId()))
-                        .thenComparing(id -> !id.equals(move.getSourceId()))
+                .sorted(Comparator.comparing((String id) -> !id.equals(targetId))
+                        .thenComparing(id -> !id.equals(sourceId))
                         .thenComparing(Comparator.naturalOrder()))
                 .toList();
     }

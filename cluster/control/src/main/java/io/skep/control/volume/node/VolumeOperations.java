@@ -10,6 +10,7 @@ import io.skep.control.volume.UpdateOperations;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.rename.VolumeRenames;
+import io.skep.control.volume.replica.PeriodicOperations;
 import io.skep.control.volume.replica.ReplicaOperations;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
@@ -65,6 +66,9 @@ public final class VolumeOperations {
         }
         if (Replicas.hasReplicas(volume)) {
             ReplicaOperations.add(state, volume, operations);
+        }
+        if (volume.hasPeriodic()) {
+            PeriodicOperations.add(state, volume, operations);
         }
         for (StaleCopy copy : volume.getStaleCopiesList()) {
             if (copy.getDeleting()) {
@@ -162,6 +166,11 @@ public final class VolumeOperations {
             case DELETE_COPY -> StaleCopyReaper.report(transaction, now, volume, report);
             case REPLICA -> {
                 if (!ReplicaOperations.report(transaction, now, volume, operation.getReplica(), report)) {
+                    return CommandResults.ofId("");
+                }
+            }
+            case PERIODIC -> {
+                if (!PeriodicOperations.report(transaction, now, volume, operation.getPeriodic(), report)) {
                     return CommandResults.ofId("");
                 }
             }

@@ -138,6 +138,9 @@ public final class VolumeRenames {
             return subject + " is the host path " + volume.getHostPath() + "; use skep volume import or export";
         } else if (Replicas.hasReplicas(volume)) {
             return subject + " is replicated; run \"skep volume replicate --undo " + volume.getName() + "\" first";
+        } else if (volume.getPeriodic().hasSet()) {
+            return subject + " is copied periodically; run \"skep volume replicate --undo " + volume.getName()
+                    + "\" first";
         }
         return volume.getStaleCopiesList().stream()
                         .anyMatch(copy -> copy.getDeleting() && copy.getNodeId().equals(node.getId()))

@@ -2,97 +2,212 @@ package io.skep.control.volume.replica;
 
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
+import io.skep.control.data.DataRecorder;
+import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Shutdowns;
-import io.skep.control.model.StackUpdates;
 import io.skep.control.notification.NotificationOutbox;
+import io.skep.control.update.UpdateFailover;
+import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MoveTargetCheck;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeGroup;
 import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.replica.FailoverRules.Obstacle;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.store.view.DisplayFormat;
-import io.skep.wire.Node;
+import io.skep.wire.CompleteCopy;
+import io.skep.wire.PeriodicTakeover;
+import io.skep.wire.PeriodicTakeover.Phase;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.VolumeRecord;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the standby of a group of volumes their primary, when that is lost.
+ * Makes the standby of a group of volumes their owner, when that is lost.
  *
  * <p>The standby first cuts the primary off, which then cannot complete a write without the leader's permission. The
- * leader gives none while the volume is PROMOTING, so an attempt can be given up at any time. The roles of all volumes
- * change in one transaction.
+ * leader gives none while the volume is PROMOTING, so an attempt can be given up at any time. Periodic copies are
+ * installed after that; see {@link Takeovers}. The roles of all volumes change in one transaction.
  */
-final class Failover {
-    private record Obstacle(ObstacleCode code, String text) {}
+public final class Failover {
+    /** The time in which the leader finds a node down, with an election. */
+    private static final Duration DETECTION = Duration.ofSeconds(30);
+
+    /**
+     * What the loss of its node would mean for a volume.
+     *
+     * @param obstacle why it could not fail over, or empty
+     * @param asOf the time since which writes to its group would be lost; null without a periodic copy
+     * @param whyManual why it would wait for a command, or empty
+     */
+    public record Outlook(
+            String obstacle, boolean unattended, @Nullable Instant asOf, String whyManual) {}
 
     private Failover() {}
 
-    /** Returns why the volumes would not fail over now, or null. */
-    private static @Nullable Obstacle obstacle(ClusterState state, VolumeGroup group, MoveTargetCheck check) {
-        for (VolumeRecord volume : group.volumes()) {
-            if (!Replicas.isReplicated(volume) || Replicas.isConverting(volume)) {
-                return new Obstacle(ObstacleCode.UNREPLICATED_DATA, "its tasks also mount " + unreplicated(volume));
-            }
-        }
-        String standbyId = Replicas.pair(group.volumes().getFirst()).getStandbyId();
-        Node standby = state.nodes().get(standbyId);
-        String unfit = standby == null ? null : StandbyChoice.unfit(state, group, standby, check);
-        if (unfit != null) {
-            return new Obstacle(
-                    ObstacleCode.STANDBY_UNFIT,
-                    "standby " + VolumeRecords.nodeName(state, standbyId) + " cannot take over: " + unfit);
-        }
-        for (VolumeRecord volume : group.volumes()) {
-            ReplicaPair pair = Replicas.pair(volume);
-            if (standby == null
-                    || !Replicas.isInSync(volume)
-                    || !pair.getStandbyId().equals(standbyId)) {
-                return new Obstacle(
-                        ObstacleCode.NOT_IN_SYNC, "volume " + volume.getName() + " has no standby that is in sync");
-            } else if (pair.getManual()) {
-                return new Obstacle(
-                        ObstacleCode.STANDBY_NEEDED_FOR_QUORUM,
-                        "standby " + DisplayFormat.name(standby) + " is needed for the quorum, so the volume survives"
-                                + " the loss of that node, but not of its primary; an automatic failover needs three managers, or a standby that is no manager");
-            } else if (VolumeRecords.isReserved(volume)) {
-                return new Obstacle(
-                        ObstacleCode.SAFE_UPDATE,
-                        "a safe update of " + StackUpdates.title(volume.getUpdatingStack()) + " is in progress");
-            }
-        }
-        return null;
+    /** Reads all services. */
+    public static Outlook outlook(ClusterState state, VolumeRecord volume, Instant now, MoveTargetCheck check) {
+        return outlook(state, group(state, volume), now, check);
     }
 
-    private static String unreplicated(VolumeRecord volume) {
-        if (!volume.getHostPath().isEmpty()) {
-            return "the host path " + volume.getHostPath() + "; keep that data in a replicated volume";
-        }
-        return "volume " + volume.getName() + ", which is not replicated"
-                + (volume.getReplication().getWanted()
-                        ? " yet"
-                        : "; run \"skep volume replicate " + volume.getName() + "\"");
-    }
-
-    /** Begins, completes or gives up the failover of a group, and records what stands in its way. */
-    static void advance(Transaction transaction, Instant now, VolumeGroup group, MoveTargetCheck check) {
-        ClusterState state = transaction.state();
-        Obstacle obstacle = obstacle(state, group, check);
+    private static Outlook outlook(ClusterState state, VolumeGroup group, Instant now, MoveTargetCheck check) {
+        Obstacle obstacle = FailoverRules.obstacle(state, group, check);
         String text = obstacle == null ? "" : obstacle.text();
-        String code = obstacle == null ? "" : JsonEnums.name(obstacle.code());
-        String cause = Shutdowns.awaits(state, group.sourceId()) ? null : cause(state, group);
-        boolean promoting = obstacle == null && cause != null;
-        if (promoting && group.volumes().stream().allMatch(Failover::isFenced)) {
-            complete(transaction, now, group, Objects.requireNonNull(cause));
+        PeriodicSet set = PeriodicSet.of(group);
+        CompleteCopy copy = set == null ? null : set.copy();
+        if (set == null || copy == null) {
+            return new Outlook(text, text.isEmpty(), null, "");
+        }
+        String standbyId = copy.getLocation().getNodeId();
+        if (text.isEmpty()
+                && !set.shared().hasLostAt()
+                && set.shared().getRejectedIdsList().contains(standbyId)) {
+            // A failover would be tried, but nothing shows that the copy is still there.
+            text = "standby " + VolumeRecords.nodeName(state, standbyId) + " has failed to refresh its copy";
+        }
+        // The copy is oldest just before the next pass completes.
+        Instant lostAt = set.shared().hasLostAt()
+                ? ProtoTimes.instant(set.shared().getLostAt())
+                : Collections.max(List.of(
+                                now, ProtoTimes.instant(copy.getCompletedAt()).plus(set.interval())))
+                        .plus(DETECTION);
+        String manual = Objects.requireNonNullElse(FailoverRules.whyManual(state, group, set, lostAt), "");
+        return new Outlook(text, text.isEmpty() && manual.isEmpty(), ProtoTimes.instant(copy.getAsOf()), manual);
+    }
+
+    static VolumeGroup group(ClusterState state, VolumeRecord volume) {
+        return new IdleUsers(state).failoverGroup(new VolumeGroup.Finder(state), volume);
+    }
+
+    /**
+     * Fails over all that can leave a node, unattended or by a command, in a transaction that is never committed.
+     *
+     * @return the outlook of each volume of that node that uses a standby, by name
+     */
+    public static Map<String, Outlook> trial(Transaction trial, Instant now, String lostNodeId, MoveTargetCheck check) {
+        ClusterState state = trial.state();
+        Map<String, Outlook> outlooks = new TreeMap<>();
+        List<VolumeRecord> volumes = state.volumes().values().stream()
+                .filter(volume -> volume.getNodeId().equals(lostNodeId) && PeriodicCopies.usesStandby(volume))
+                .toList();
+        if (volumes.isEmpty()) {
+            return outlooks;
+        }
+        int observed = trial.events().size();
+        VolumeGroup.Finder finder = new VolumeGroup.Finder(state);
+        IdleUsers idle = new IdleUsers(state);
+        for (VolumeRecord volume : volumes) {
+            if (!outlooks.containsKey(volume.getName())) {
+                VolumeGroup group = idle.failoverGroup(finder, volume);
+                Outlook outlook = outlook(state, group, now, check);
+                group.volumes().stream()
+                        .filter(PeriodicCopies::usesStandby)
+                        .forEach(member -> outlooks.put(member.getName(), outlook));
+                if (outlook.obstacle().isEmpty()) {
+                    changeOwner(trial, now, group.volumes());
+                }
+            }
+        }
+        DataRecorder data = new DataRecorder(state);
+        trial.events().stream().skip(observed).forEach(event -> data.observe(event, trial.state()));
+        data.act(trial, now);
+        return outlooks;
+    }
+
+    /**
+     * Begins, completes or gives up the failover of a group, and records what stands in its way.
+     *
+     * @param set the group's periodically copied volumes
+     */
+    static void advance(
+            Transaction transaction, Instant now, VolumeGroup group, @Nullable PeriodicSet set, MoveTargetCheck check) {
+        ClusterState state = transaction.state();
+        if (set == null) {
+            Obstacle obstacle = FailoverRules.obstacle(state, group, check);
+            String cause = obstacle != null || Shutdowns.awaits(state, group.sourceId()) ? null : cause(state, group);
+            if (cause != null && isFenced(group)) {
+                complete(transaction, now, group, cause);
+            } else {
+                promote(transaction, now, group, obstacle, cause != null);
+            }
+        } else if (set.shared().hasTakeover()) {
+            if (set.shared().getTakeover().getMoveId().isEmpty()) {
+                takeOver(transaction, now, group, set, check);
+            }
+        } else if (set.shared().hasLostAt() || group.volumes().stream().anyMatch(Replicas::isReplicated)) {
+            beginUnattended(transaction, now, group, set, check);
+        }
+    }
+
+    /** Only the loss of the node counts, because a move from a node that is up loses nothing. */
+    private static void beginUnattended(
+            Transaction transaction, Instant now, VolumeGroup group, PeriodicSet set, MoveTargetCheck check) {
+        ClusterState state = transaction.state();
+        Obstacle obstacle = FailoverRules.obstacle(state, group, check);
+        String manual = FailoverRules.whyManual(
+                state, group, set, ProtoTimes.instant(set.shared().getLostAt()));
+        if (obstacle == null
+                && manual == null
+                && Replicas.isLost(state, group.sourceId())
+                && !Shutdowns.awaits(state, group.sourceId())) {
+            Takeovers.begin(transaction, now, set, PeriodicTakeover.newBuilder());
+            return;
+        } else if (obstacle == null && manual != null) {
+            obstacle = new Obstacle(
+                    ObstacleCode.UNREPLICATED_DATA,
+                    "its tasks also mount data with a periodic copy, and " + manual + "; it fails over with \""
+                            + PeriodicCopies.failoverCommand(state, set.first()) + "\"");
+        }
+        promote(transaction, now, group, obstacle, false);
+    }
+
+    private static void takeOver(
+            Transaction transaction, Instant now, VolumeGroup group, PeriodicSet set, MoveTargetCheck check) {
+        ClusterState state = transaction.state();
+        PeriodicTakeover takeover = set.shared().getTakeover();
+        String standbyId = PeriodicCopies.standbyId(set.first());
+        if (!Replicas.isReady(state, standbyId) && !Replicas.isLost(state, standbyId)) {
+            // It has yet to reach a new leader.
             return;
         }
+        boolean installing = PeriodicCopies.isInstalling(set.first());
+        Obstacle obstacle = installing
+                ? FailoverRules.lagging(state, group, standbyId)
+                : FailoverRules.obstacle(state, group, check);
+        if (obstacle != null && (!installing || Takeovers.hasSourceReturned(state, set))) {
+            Takeovers.giveUp(transaction, now, set, obstacle.text());
+        } else if (obstacle != null || !isFenced(group)) {
+            promote(transaction, now, group, obstacle, obstacle == null);
+        } else if (takeover.getPhase() == Phase.FENCED) {
+            Takeovers.enter(transaction, set, Phase.INSTALLING);
+        } else if (takeover.getPhase() == Phase.INSTALLED) {
+            List<VolumeRecord> volumes = Stream.concat(
+                            set.volumes().stream(), group.volumes().stream().filter(Replicas::isReplicated))
+                    .toList();
+            complete(
+                    transaction,
+                    now,
+                    new VolumeGroup(group.sourceId(), volumes, group.tasks()),
+                    takeover.getSourceUp() ? "cannot read its data" : "is down");
+        }
+    }
+
+    private static void promote(
+            Transaction transaction, Instant now, VolumeGroup group, @Nullable Obstacle obstacle, boolean promoting) {
+        String text = obstacle == null ? "" : obstacle.text();
+        String code = obstacle == null ? "" : JsonEnums.name(obstacle.code());
         for (VolumeRecord volume : group.volumes()) {
             ReplicaPair pair = Replicas.pair(volume);
             if (pair.getStandbyId().isEmpty()) {
@@ -109,9 +224,11 @@ final class Failover {
         }
     }
 
-    private static boolean isFenced(VolumeRecord volume) {
-        return Replicas.pair(volume).getState() == State.PROMOTING
-                && Replicas.pair(volume).getReleased();
+    private static boolean isFenced(VolumeGroup group) {
+        return group.volumes().stream()
+                .filter(Replicas::isReplicated)
+                .map(Replicas::pair)
+                .allMatch(pair -> pair.getState() == State.PROMOTING && pair.getReleased());
     }
 
     /** Returns what has happened to the primary, completing its name, or null if it works. */
@@ -133,21 +250,42 @@ final class Failover {
         return Replicas.isLost(state, group.sourceId()) ? "is down" : null;
     }
 
+    private static void changeOwner(Transaction transaction, Instant now, List<VolumeRecord> volumes) {
+        ClusterState state = transaction.state();
+        for (VolumeRecord volume : volumes) {
+            if (Replicas.isReplicated(volume)) {
+                Replicas.putMoved(transaction, volume, Replicas.swapped(state, volume, State.ALONE, now));
+            } else {
+                PeriodicCopies.put(
+                        transaction,
+                        PeriodicCopies.with(
+                                PeriodicCopies.takenOver(state, volume, true, now),
+                                next -> next.addKeptBuilder()
+                                        .setNodeId(volume.getNodeId())
+                                        .setSupersededBy(PeriodicCopies.copy(volume))));
+            }
+        }
+    }
+
+    /** The group's periodic volumes come first. */
     private static void complete(Transaction transaction, Instant now, VolumeGroup group, String cause) {
         ClusterState state = transaction.state();
-        for (VolumeRecord volume : group.volumes()) {
-            Replicas.putMoved(transaction, volume, Replicas.swapped(state, volume, State.ALONE, now));
-        }
+        changeOwner(transaction, now, group.volumes());
+        SwitchReturn.record(transaction, now, group);
+        group.volumes().forEach(volume -> UpdateFailover.failedOver(transaction, now, volume));
         VolumeRecord first = group.volumes().getFirst();
         String names = group.volumes().stream().map(VolumeRecord::getName).collect(Collectors.joining(", "));
         String primary = VolumeRecords.ownerName(state, first);
+        String loss = Replicas.isReplicated(first)
+                ? "no acknowledged write is lost"
+                : "the periodic copy lacks the writes since " + PeriodicCopies.time(PeriodicCopies.copy(first)) + "; "
+                        + primary + " keeps its newer files";
         NotificationOutbox.announce(
                 transaction,
                 now,
                 (group.volumes().size() == 1 ? "volume " : "volumes ") + names + ": failed over from " + primary
-                        + " to "
-                        + VolumeRecords.nodeName(state, Replicas.pair(first).getStandbyId()),
-                List.of("node " + primary + " " + cause, "no acknowledged write is lost"),
+                        + " to " + VolumeRecords.nodeName(state, PeriodicCopies.standbyId(first)),
+                List.of("node " + primary + " " + cause, loss),
                 "there is one current copy until " + primary
                         + " returns or is replaced as the standby\nskep volume ls");
     }

@@ -10,6 +10,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeGroup;
 import io.skep.control.volume.VolumeLabels;
@@ -29,14 +30,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides about replicated volumes: converts them, chooses their standbys, and fails them over. It precedes scheduling,
- * so that the first task of a new volume waits for its replica.
+ * Decides about replicated and periodically copied volumes: converts them, chooses their standbys, schedules passes,
+ * and fails them over. It precedes scheduling, so that the first task of a new volume waits for its replica.
  *
- * <p>It ignores the transaction's budget, because the number of replicated volumes is limited.
+ * <p>It ignores the transaction's budget, because a group changes as a whole, and the scheduler must not get ahead of
+ * it.
  */
 public final class ReplicaSupervisor implements Loop {
     /** A turn reads all services, so changes that need no quick reaction are collected for this long. */
@@ -47,6 +50,7 @@ public final class ReplicaSupervisor implements Loop {
     private final Set<String> names = new TreeSet<>();
     private boolean urgent = true;
     private boolean stale;
+    private boolean copying;
     private @Nullable Instant wake;
 
     public ReplicaSupervisor(ClusterState state, IdSource ids, MoveTargetCheck check) {
@@ -56,7 +60,7 @@ public final class ReplicaSupervisor implements Loop {
     }
 
     private void track(VolumeRecord volume) {
-        if (volume.hasReplication() || isLabelled(volume)) {
+        if (volume.hasReplication() || isLabelled(volume) || volume.hasPeriodicWish() || volume.hasPeriodic()) {
             names.add(volume.getName());
         }
     }
@@ -68,7 +72,7 @@ public final class ReplicaSupervisor implements Loop {
     @Override
     public void observe(Event<?> event, ClusterState state) {
         if (event.kind() == Kind.VOLUME) {
-            names.remove(event.id());
+            urgent |= names.remove(event.id());
             if (event.after() instanceof VolumeRecord volume) {
                 track(volume);
             }
@@ -79,6 +83,8 @@ public final class ReplicaSupervisor implements Loop {
         }
         Event<Node> node = event.as(Kind.NODE);
         urgent |= node != null && Nodes.affectsPlacement(node);
+        // A pass must not outlast an operation that changes its data, however brief.
+        urgent |= copying && Activities.mayChange(event);
         // The end of a shutdown may allow a failover.
         stale |= event.kind() == Kind.CLUSTER
                 || event.kind() == Kind.SERVICE
@@ -106,17 +112,23 @@ public final class ReplicaSupervisor implements Loop {
     }
 
     private void plan(Transaction transaction, Instant now) {
+        records(transaction).stream()
+                .filter(VolumeRecord::hasPeriodic)
+                .forEach(volume -> PeriodicMembership.tidy(transaction, volume, time -> isDue(time, now)));
         records(transaction).forEach(volume -> followWish(transaction, now, volume));
         Set<String> done = new HashSet<>();
         VolumeGroup.Finder groups = new VolumeGroup.Finder(transaction.state());
         IdleUsers idle = new IdleUsers(transaction.state());
         for (VolumeRecord volume : records(transaction)) {
-            if (volume.getReplication().hasPair() && !done.contains(volume.getName())) {
+            if ((volume.getReplication().hasPair() || PeriodicCopies.isActive(volume))
+                    && !done.contains(volume.getName())) {
                 VolumeGroup group = idle.failoverGroup(groups, volume);
                 group.volumes().forEach(member -> done.add(member.getName()));
                 plan(transaction, now, group);
             }
         }
+        copying = records(transaction).stream()
+                .anyMatch(volume -> volume.getPeriodic().hasPass());
     }
 
     private List<VolumeRecord> records(Transaction transaction) {
@@ -149,10 +161,11 @@ public final class ReplicaSupervisor implements Loop {
                     VolumeLabels.sizeBytes(before.getLabelsOrDefault(SkepLabel.VOLUME_SIZE.key(), ""))));
         }
         VolumeRecord volume = next.build();
-        if (replication.getRemoving() && !Replicas.hasReplicas(volume)) {
+        if (replication.getRemoving() && !Replicas.hasReplicas(volume) && !volume.hasPeriodic()) {
             transaction.remove(Kind.VOLUME, volume.getName());
             return;
         } else if (ReplicaConversion.isDue(state, volume)
+                && !PeriodicCopies.set(volume).hasTakeover()
                 && isDue(ProtoTimes.instant(replication.getFailedAt()).plus(ReplicaConversion.RETRY_DELAY), now)) {
             volume = ReplicaConversion.begin(state, volume, ids, now);
         } else if (volume.getReplication().equals(VolumeReplication.getDefaultInstance())) {
@@ -168,6 +181,7 @@ public final class ReplicaSupervisor implements Loop {
                 put(transaction, ReplicaConversion.advance(transaction.state(), volume, group.volumes(), now));
             }
         }
+        PeriodicSet set = planCopies(transaction, now, group.in(transaction.state()));
         ClusterState state = transaction.state();
         List<VolumeRecord> paired = group.in(state).volumes().stream()
                 .filter(volume -> StandbyChoice.applies(state, volume))
@@ -177,7 +191,33 @@ public final class ReplicaSupervisor implements Loop {
                     .apply(paired)
                     .forEach(volume -> put(transaction, volume));
         }
-        Failover.advance(transaction, now, group.in(transaction.state()), check);
+        Failover.advance(transaction, now, group.in(transaction.state()), set, check);
+    }
+
+    /** Returns the group's periodically copied volumes afterwards, or null. */
+    private @Nullable PeriodicSet planCopies(Transaction transaction, Instant now, VolumeGroup group) {
+        Predicate<Instant> isDue = time -> isDue(time, now);
+        // No volume joins a set during its takeover.
+        PeriodicSet set = group.volumes().stream()
+                .filter(volume -> PeriodicCopies.set(volume).hasTakeover())
+                .findFirst()
+                .map(volume -> PeriodicSet.recorded(transaction.state(), volume))
+                .orElseGet(() -> PeriodicSet.of(group));
+        if (set == null) {
+            return null;
+        }
+        PeriodicMembership.form(transaction, now, set, ids);
+        set = set.in(transaction.state());
+        if (set.shared().hasTakeover()) {
+            Takeovers.advance(transaction, now, set, isDue);
+        } else {
+            if (Replicas.isReady(transaction.state(), set.sourceId())) {
+                new PeriodicStandby(transaction.state(), group.in(transaction.state()), set, check)
+                        .apply(transaction, now, ids, isDue);
+            }
+            PeriodicPasses.advance(transaction, now, set.in(transaction.state()), isDue);
+        }
+        return set.in(transaction.state());
     }
 
     private static void put(Transaction transaction, VolumeRecord volume) {

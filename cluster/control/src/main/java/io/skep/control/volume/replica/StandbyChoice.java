@@ -1,16 +1,17 @@
 package io.skep.control.volume.replica;
 
-import io.skep.control.model.Nodes;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.volume.IdleUsers;
+import io.skep.control.volume.HostPathMoves;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.ReplicaObstacles;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoreTarget;
+import io.skep.control.volume.SyncSupport;
 import io.skep.control.volume.VolumeGroup;
 import io.skep.control.volume.VolumeRecords;
-import io.skep.control.volume.move.MoveTargets;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
@@ -22,6 +23,7 @@ import io.skep.wire.RetiredReplica.Action;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
@@ -65,8 +67,16 @@ final class StandbyChoice {
     /** Returns the volumes, which {@link #applies} to, with their standby and its addresses. */
     List<VolumeRecord> apply(List<VolumeRecord> volumes) {
         List<VolumeRecord> observed = volumes.stream().map(this::observe).toList();
-        Node standby = choose(observed);
+        Node standby = choose(observed, Standbys.preferredId(state, group));
         return observed.stream().map(volume -> assign(volume, standby)).toList();
+    }
+
+    /** Returns the standby that a volume would get once it is replicated. */
+    Standbys.Choice preview(VolumeRecord volume, String preferredId) {
+        Node node = choose(List.of(volume), preferredId);
+        return new Standbys.Choice(
+                node,
+                node == null ? shortage(volume) : Objects.requireNonNullElse(rejection(List.of(volume), node), ""));
     }
 
     private VolumeRecord observe(VolumeRecord volume) {
@@ -115,7 +125,7 @@ final class StandbyChoice {
                 || Replicas.pair(volume).getStandbyEstablished();
     }
 
-    private @Nullable Node choose(List<VolumeRecord> volumes) {
+    private @Nullable Node choose(List<VolumeRecord> volumes, String preferredId) {
         for (VolumeRecord volume : volumes) {
             Node target = VolumeRecords.isMoving(volume)
                     ? state.nodes().get(volume.getMove().getTargetId())
@@ -123,6 +133,10 @@ final class StandbyChoice {
             if (target != null && !target.getId().equals(group.sourceId()) && rejection(volumes, target) == null) {
                 return target;
             }
+        }
+        Node preferred = state.nodes().get(preferredId);
+        if (preferred != null && rejection(volumes, preferred) == null) {
+            return preferred;
         }
         VolumeRecord best = volumes.stream()
                 .filter(volume -> !Replicas.pair(volume).getStandbyId().isEmpty())
@@ -140,14 +154,7 @@ final class StandbyChoice {
         if (candidates.isEmpty()) {
             return present;
         }
-        MoveTargets targets = new MoveTargets(state, group, new IdleUsers(state), check);
-        return candidates.stream()
-                .min(targets.byArchitecture()
-                        .thenComparing(node -> !Nodes.isAvailable(node) || isNeededForQuorum(state, node))
-                        .thenComparing(targets.byDrawbacks())
-                        .thenComparingLong(this::standbyCount)
-                        .thenComparing(Node::getId))
-                .orElseThrow();
+        return Collections.min(candidates, Standbys.ranking(state, group, check));
     }
 
     private boolean isOverdue(VolumeRecord volume) {
@@ -163,12 +170,6 @@ final class StandbyChoice {
                 .noneMatch(volume -> Replicas.pair(volume).getRejectedIdsList().contains(node.getId()));
     }
 
-    private long standbyCount(Node node) {
-        return state.volumes().values().stream()
-                .filter(volume -> Replicas.pair(volume).getStandbyId().equals(node.getId()))
-                .count();
-    }
-
     private @Nullable String rejection(List<VolumeRecord> volumes, Node node) {
         for (VolumeRecord volume : volumes) {
             String occupied = ReplicaObstacles.occupied(volume, node);
@@ -177,6 +178,9 @@ final class StandbyChoice {
             } else if (Replicas.pair(volume).getStandbyId().equals(node.getId())
                     && !Replicas.pair(volume).getStandbyError().isEmpty()) {
                 return Replicas.pair(volume).getStandbyError();
+            } else if (!Replicas.pair(volume).getStandbyId().equals(node.getId())
+                    && SyncSupport.problem(node) != null) {
+                return SyncSupport.problem(node);
             }
         }
         return hasRoomFor(volumes, node) ? unfit(state, group, node, check) : "it failed to set up a replica";
@@ -191,7 +195,14 @@ final class StandbyChoice {
             return "it is down";
         } else if (node.getSpec().getAvailability() != NodeSpec.Availability.ACTIVE) {
             return VolumeGroup.isDrained(node) ? "it is drained" : "it is paused";
-        } else if (group.tasks().isEmpty()) {
+        }
+        for (VolumeRecord volume : group.volumes()) {
+            String occupied = volume.getHostPath().isEmpty() ? null : HostPathMoves.occupied(state, volume, node);
+            if (occupied != null) {
+                return occupied;
+            }
+        }
+        if (group.tasks().isEmpty()) {
             // A service that is global, or scaled to 0, still has its constraints.
             return RestoreTarget.exclusion(state, group.volumes().getFirst().getName(), node);
         }
@@ -233,21 +244,21 @@ final class StandbyChoice {
                         .setPrimaryAddress(owner.getStatus().getAddr())
                         .setStandbyAddress(standby.getStatus().getAddr())
                         .clearImages()
-                        .addAllImages(group.tasks().stream()
-                                .map(task -> task.getSpec().getContainer().getImage())
-                                .distinct()
-                                .sorted()
-                                .toList()));
+                        .addAllImages(images(standby)));
+    }
+
+    /** Newer nodes pull the images when they confirm that they could start the tasks. */
+    private List<String> images(Node standby) {
+        return NodeCapabilities.featureLevel(standby) >= FeatureLevel.DATA_ACTIVITIES
+                ? List.of()
+                : group.tasks().stream()
+                        .map(task -> task.getSpec().getContainer().getImage())
+                        .distinct()
+                        .sorted()
+                        .toList();
     }
 
     private String shortage(VolumeRecord volume) {
-        return state.nodes().values().stream()
-                .filter(node -> !node.getId().equals(group.sourceId()))
-                .sorted(Comparator.comparing((Node node) -> !Nodes.isAvailable(node))
-                        .thenComparing(DisplayFormat::name))
-                .flatMap(node -> Stream.ofNullable(rejection(List.of(volume), node))
-                        .map(why -> DisplayFormat.name(node) + ": " + why))
-                .findFirst()
-                .orElse("the cluster has no other node that can take all volumes of its tasks");
+        return Standbys.shortage(state, group.sourceId(), node -> rejection(List.of(volume), node));
     }
 }

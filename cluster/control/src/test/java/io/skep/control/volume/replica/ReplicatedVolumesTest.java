@@ -19,6 +19,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.node.VolumeOperations;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.ChangeActivity;
@@ -60,6 +61,8 @@ final class ReplicatedVolumesTest {
         nodes.settle();
         assertThat(nodes.roles("data")).isEqualTo("a IN_SYNC b");
         assertThat(running().getId()).isEqualTo(first.getId());
+        // A newer standby pulls images when it checks the tasks.
+        cluster().node("b", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
         assertThat(VolumeOperations.ofNode(cluster().state(), "b"))
                 .filteredOn(VolumeOperation::hasPull)
                 .extracting(pull -> pull.getPull().getImages(0).getReference())

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** An open regular file, with the system calls for sparse files and writeback that the JDK lacks. */
 public final class OpenFile implements Closeable {
     private static final int SEEK_DATA = 3;
+    private static final int SEEK_HOLE = 4;
     private static final int FICLONE = 0x40049409;
 
     /** FALLOC_FL_KEEP_SIZE and FALLOC_FL_PUNCH_HOLE. */
@@ -69,8 +70,17 @@ public final class OpenFile implements Closeable {
 
     /** Returns the first offset from the given one that is not in a hole, or -1 if there is none. */
     public long nextData(long offset) throws LinuxException {
+        return seek(offset, SEEK_DATA);
+    }
+
+    /** Returns where the data at an offset ends, or -1 if the offset is beyond the file. */
+    public long nextHole(long offset) throws LinuxException {
+        return seek(offset, SEEK_HOLE);
+    }
+
+    private long seek(long offset, int whence) throws LinuxException {
         try (NativeCall call = new NativeCall()) {
-            long found = call.callLong(LSEEK, descriptor, offset, SEEK_DATA);
+            long found = call.callLong(LSEEK, descriptor, offset, whence);
             if (found < 0 && call.error() != LinuxException.ENXIO) {
                 throw call.failure("seek");
             }

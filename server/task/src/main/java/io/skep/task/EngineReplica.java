@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import com.google.protobuf.Timestamp;
 import io.grpc.Status;
 import io.skep.agent.exec.ReplicaDevice;
 import io.skep.agent.exec.ReplicaDevice.Disk;
@@ -11,23 +12,28 @@ import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.replica.DrbdResource;
+import io.skep.engine.replica.DrbdSeed;
 import io.skep.engine.replica.DrbdStatus;
+import io.skep.engine.replica.ReplicaFileSystem;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.KernelFile;
 import io.skep.network.kernel.ReplicaEncryption;
 import io.skep.wire.Peer;
+import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaOrder;
-import java.io.File;
+import io.skep.wire.ReplicaSeed;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +44,10 @@ final class EngineReplica implements ReplicaDevice {
 
     private static final long FREE_BYTES_ENOUGH = 32L << 30;
     private static final long HEADROOM_BYTES_MIN = 128L << 20;
+
+    /** A sparse volume grows when half of this is left. A larger device would cost memory: 32 KiB for each GiB. */
+    private static final long SPARSE_HEADROOM_BYTES = 128L << 30;
+
     private static final Duration KILL_WAIT = Duration.ofSeconds(30);
 
     private final DrbdResource resource;
@@ -47,6 +57,8 @@ final class EngineReplica implements ReplicaDevice {
     private final Containers containers;
     private final ReplicaEncryption encryption;
     private ReplicaOrder order;
+    private long seedRequest;
+    private boolean labelled;
 
     EngineReplica(
             DrbdResource resource,
@@ -62,11 +74,13 @@ final class EngineReplica implements ReplicaDevice {
         this.volumes = volumes;
         this.containers = containers;
         this.encryption = encryption;
+        resource.setUniform(order.getUniform());
     }
 
     /** Takes a newer order of the same operation. */
     void update(ReplicaOrder next) {
         order = next;
+        resource.setUniform(next.getUniform());
     }
 
     DrbdResource resource() {
@@ -74,14 +88,17 @@ final class EngineReplica implements ReplicaDevice {
     }
 
     /** Returns the size of a replica for this much data. A fifteenth goes to the inode tables. */
-    static long sizeFor(long dataBytes) {
+    static long sizeFor(long dataBytes, boolean sparse) {
+        if (sparse) {
+            return ((dataBytes * 16 / 15) >> 30 << 30) + SPARSE_HEADROOM_BYTES;
+        }
         return (dataBytes + Math.clamp(dataBytes * 2 / 3, HEADROOM_BYTES_MIN, 2 * FREE_BYTES_ENOUGH)) * 16 / 15;
     }
 
     @Override
     public Status status() throws IOException {
         DrbdStatus status = resource.status();
-        boolean known = ReplicaData.idOf(volumes.find(name)).equals(id);
+        boolean known = isVolume();
         if (status == null || !status.isPrimary()) {
             if (known) {
                 // Its record has survived a power cut.
@@ -102,7 +119,7 @@ final class EngineReplica implements ReplicaDevice {
                 disk(status.disk()),
                 link == Link.CONNECTED || link == Link.SYNCING ? disk(status.peerDisk()) : Disk.DOWN,
                 status.suspended(),
-                known,
+                known && resource.fileSystem().isMounted(),
                 resource.mayWriteAlone(),
                 link == Link.STANDALONE ? null : peer(link),
                 status.percent());
@@ -140,7 +157,127 @@ final class EngineReplica implements ReplicaDevice {
 
     @Override
     public void attach(long sizeBytes, boolean create) throws IOException {
-        resource.attach(sizeBytes, create);
+        resource.attach(sizeBytes, create && !order.getPair().getSparse());
+    }
+
+    @Override
+    public long seedRequest() {
+        if (!order.getPair().getSparse() || resource.exists()) {
+            seedRequest = 0;
+        } else if (seedRequest == 0) {
+            seedRequest = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+        }
+        return seedRequest;
+    }
+
+    @Override
+    public @Nullable ReplicaSeed seed() throws IOException {
+        DrbdSeed seed = resource.seed();
+        return seed == null
+                ? null
+                : ReplicaSeed.newBuilder()
+                        .setGeneration(seed.generation())
+                        .setSizeBytes(seed.sizeBytes())
+                        .addAllRuns(seed.runs())
+                        .build();
+    }
+
+    @Override
+    public void create(ReplicaSeed seed) throws IOException {
+        seedRequest = 0;
+        resource.createSparse(new DrbdSeed(seed.getGeneration(), seed.getSizeBytes(), seed.getRunsList()));
+    }
+
+    @Override
+    public boolean hasRoom(long primaryBytes, boolean connected) throws IOException {
+        boolean catchesUp = primaryBytes > 0 && order.getPair().getSparse();
+        return resource.space()
+                .hasRoom(catchesUp ? primaryBytes - resource.space().diskBytes() : 0, connected);
+    }
+
+    @Override
+    public boolean isHostFull() throws IOException {
+        return resource.space().isHostFull();
+    }
+
+    @Override
+    public ReplicaHealth tend() throws IOException {
+        resource.space().tend();
+        label();
+        ReplicaHealth.Builder health =
+                ReplicaHealth.newBuilder().setDiskBytes(resource.space().diskBytes());
+        DrbdStatus status = resource.status();
+        if (status != null) {
+            resource.comparison().files().saveBlocks(status);
+        }
+        if (status == null || !status.isPrimary()) {
+            return health.build();
+        }
+        Instant comparedAt = resource.comparison().completedAt();
+        if (comparedAt != null) {
+            health.setComparedAt(Timestamp.newBuilder().setSeconds(comparedAt.getEpochSecond()));
+        }
+        if (status.differingBytes() > 0) {
+            health.setDifferingBytes(status.differingBytes())
+                    .addAllDifferingFiles(resource.comparison().files().names());
+        }
+        return health.setFull(resource.space().isFull())
+                .setDamaged(resource.fileSystem().hasErrors())
+                .build();
+    }
+
+    /** For someone who has only the disk. */
+    private void label() {
+        if (!labelled && resource.exists()) {
+            labelled = true;
+            String text = """
+                    Volume: %s
+                    Role: %s
+
+                    data.img is an ext4 file system with the files of this Skep volume in _data.
+                    A standby's copy may be outdated or incomplete. To read it, mount a copy:
+
+                        cp --sparse=always data.img /var/tmp/copy.img
+                        mount -o loop /var/tmp/copy.img /mnt
+                    """.formatted(name, order.getRole() == ReplicaOrder.Role.STANDBY ? "standby" : "owner");
+            try {
+                AtomicFiles.write(resource.directory().resolve("README"), text.getBytes(StandardCharsets.UTF_8));
+            } catch (IOException _) {
+                // The disk is full. The replica's next operation tries again.
+            }
+        }
+    }
+
+    @Override
+    public void compareNow() {
+        resource.comparison().restart(true);
+    }
+
+    @Override
+    public boolean compare() throws IOException {
+        return resource.comparison().step(Instant.now());
+    }
+
+    @Override
+    public boolean differsOutsideFiles() {
+        return resource.comparison().files().isOutsideFiles();
+    }
+
+    @Override
+    public @Nullable Checked check(boolean repair) throws IOException {
+        volumes.replicas().detach(id);
+        ReplicaFileSystem.CheckResult result = resource.fileSystem().check(repair);
+        if (result == null) {
+            return null;
+        } else if (!result.sound()) {
+            return new Checked(false, "e2fsck has failed; see " + result.log() + " on its node");
+        }
+        return new Checked(
+                true,
+                result.changed()
+                        ? "e2fsck has corrected the file system; on its node, see " + result.log() + " and "
+                                + resource.mountPoint().resolve("lost+found")
+                        : "the file system has no errors");
     }
 
     @Override
@@ -179,7 +316,8 @@ final class EngineReplica implements ReplicaDevice {
 
     @Override
     public void mount() throws IOException {
-        if (resource.mount()) {
+        if (resource.fileSystem().mount() && !isVolume()) {
+            resource.space().limit();
             volumes.replicas().attach(name, order.getLabelsMap(), resource.mountPoint());
         }
     }
@@ -245,25 +383,47 @@ final class EngineReplica implements ReplicaDevice {
 
     @Override
     public void grow(long sizeBytes) throws IOException {
-        resource.allocate(sizeBytes);
-        if (ReplicaData.idOf(volumes.find(name)).equals(id)) {
+        boolean mounted = isVolume() && resource.fileSystem().isMounted();
+        if (sizeBytes > resource.sizeBytes() && !defersGrowth(mounted)) {
+            resource.allocate(sizeBytes);
+        }
+        if (mounted) {
             resource.growFileSystem();
         }
     }
 
+    /** The next sync has to read all that a primary has grown without its standby. */
+    private boolean defersGrowth(boolean mounted) throws IOException {
+        DrbdStatus status = resource.status();
+        return resource.isSparse()
+                && status != null
+                && status.isPrimary()
+                && (!mounted || (!status.isConnected() && freeBytes() > SPARSE_HEADROOM_BYTES / 16));
+    }
+
+    private boolean isVolume() {
+        return ReplicaData.idOf(volumes.find(name)).equals(id);
+    }
+
+    /** Includes the space that is withheld because the host lacks it. A FileStore would read the whole mount table. */
+    private long freeBytes() {
+        return resource.mountPoint().toFile().getFreeSpace()
+                - volumes.replicas().demandBytes(name);
+    }
+
     @Override
     public long neededBytes() throws IOException {
-        if (!ReplicaData.idOf(volumes.find(name)).equals(id)) {
+        if (!isVolume() || !resource.fileSystem().isMounted()) {
             return 0;
         }
-        // A FileStore would read the whole mount table, each second for each volume.
-        File disk = resource.mountPoint().toFile();
-        long free = disk.getUsableSpace() - volumes.replicas().demandBytes(name);
-        long total = disk.getTotalSpace();
+        long free = freeBytes();
+        long total = resource.mountPoint().toFile().getTotalSpace();
+        boolean sparse = resource.isSparse();
         // The standby has to have the present size too, and to know of it.
-        return free >= Math.min((long) (total * FREE_MIN), FREE_BYTES_ENOUGH)
+        return free >= (sparse ? SPARSE_HEADROOM_BYTES / 2 : Math.min((long) (total * FREE_MIN), FREE_BYTES_ENOUGH))
                 ? resource.sizeBytes()
-                : Math.ceilDiv(sizeFor(total - free), HEADROOM_BYTES_MIN) * HEADROOM_BYTES_MIN + HEADROOM_BYTES_MIN;
+                : Math.ceilDiv(sizeFor(total - free, sparse), HEADROOM_BYTES_MIN) * HEADROOM_BYTES_MIN
+                        + HEADROOM_BYTES_MIN;
     }
 
     @Override

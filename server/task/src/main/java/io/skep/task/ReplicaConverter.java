@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.replica.DrbdResource;
+import io.skep.engine.replica.DrbdSeed;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
@@ -19,6 +20,7 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 
 /**
@@ -79,9 +81,10 @@ final class ReplicaConverter implements VolumeWorker {
                 Path.of(passes.requireVolumes().getFirst().getMountpoint()).getParent());
         replica.down();
         AtomicFiles.deleteTree(resource.directory());
-        create(resource, Math.max(pair.getSizeBytes(), EngineReplica.sizeFor(ReplicaData.footprintBytes(home))));
+        long sizeBytes = EngineReplica.sizeFor(ReplicaData.footprintBytes(home), pair.getSparse());
+        create(resource, Math.max(pair.getSizeBytes(), sizeBytes), pair.getSparse());
         Path staging = Files.createDirectory(resource.mountPoint().resolve(".conversion"));
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(copy(home, staging))) {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(copy(home, staging, limiter(resource)))) {
             for (Path entry : entries) {
                 Files.move(entry, resource.mountPoint().resolve(entry.getFileName()), StandardCopyOption.ATOMIC_MOVE);
             }
@@ -91,17 +94,37 @@ final class ReplicaConverter implements VolumeWorker {
         AtomicFiles.write(done, new byte[0]);
     }
 
+    /** The conversions of a stack's volumes run together, and must not each count on all the host's free space. */
+    private static Runnable limiter(DrbdResource resource) {
+        AtomicLong dueNanos = new AtomicLong(System.nanoTime());
+        return () -> {
+            if (System.nanoTime() - dueNanos.get() > 0) {
+                dueNanos.set(System.nanoTime() + MOUNT_POLL.toNanos());
+                try {
+                    resource.space().limit();
+                } catch (IOException _) {
+                    // The file system is gone, which fails the copy.
+                }
+            }
+        };
+    }
+
     /** One at a time, because a stack's worth of them would make a small node miss its heartbeats. */
-    private void create(DrbdResource resource, long sizeBytes) throws IOException, InterruptedException {
+    private void create(DrbdResource resource, long sizeBytes, boolean sparse)
+            throws IOException, InterruptedException {
         Lock lock = replicas.lock(CREATION);
         try {
+            if (sparse) {
+                resource.createSparse(DrbdSeed.empty(sizeBytes));
+            }
             resource.attach(sizeBytes, true);
             // The replica is blank, and has no peer yet.
             resource.promote(true);
-            resource.format();
-            while (!resource.mount()) {
+            resource.fileSystem().format(operation.getVolumes(0).getName());
+            while (!resource.fileSystem().mount()) {
                 Thread.sleep(MOUNT_POLL);
             }
+            resource.space().tend();
         } finally {
             lock.unlock();
         }
@@ -116,7 +139,7 @@ final class ReplicaConverter implements VolumeWorker {
         AtomicFiles.deleteTree(staging);
         try {
             // With the dot, the source may be a mount point.
-            Path copy = copy(resource.mountPoint().resolve("."), Files.createDirectory(staging));
+            Path copy = copy(resource.mountPoint().resolve("."), Files.createDirectory(staging), () -> {});
             Files.move(copy, exported(resource, pair), StandardCopyOption.ATOMIC_MOVE);
             DiskSync.directory(resource.directory());
         } finally {
@@ -139,10 +162,15 @@ final class ReplicaConverter implements VolumeWorker {
         }
     }
 
-    private Path copy(Path source, Path directory) throws IOException, InterruptedException {
+    private Path copy(Path source, Path directory, Runnable meanwhile) throws IOException, InterruptedException {
         try (TreeMirror mirror =
                 new TreeMirror(new TreeMap<>(Map.of("volume", source)), directory, InstantSource.system())) {
-            passes.run(mirror.begin(), mirror::pass);
+            passes.run(
+                    mirror.begin(),
+                    (last, progress) -> mirror.pass(last, copied -> {
+                        meanwhile.run();
+                        progress.accept(copied);
+                    }));
         }
         passes.requireNoWriters(true);
         return directory.resolve("volume");

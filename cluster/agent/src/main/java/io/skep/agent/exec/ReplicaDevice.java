@@ -1,5 +1,7 @@
 package io.skep.agent.exec;
 
+import io.skep.wire.ReplicaHealth;
+import io.skep.wire.ReplicaSeed;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +50,14 @@ public interface ReplicaDevice {
     /** The other node, and the addresses of both. */
     record Peer(String nodeId, String localAddress, String address) {}
 
+    /**
+     * The outcome of a check of the file system.
+     *
+     * @param sound whether it has no errors, or none any longer
+     * @param text completes a sentence for the owner
+     */
+    record Checked(boolean sound, String text) {}
+
     Status status() throws IOException;
 
     /**
@@ -56,6 +66,43 @@ public interface ReplicaDevice {
      * @param create whether a missing replica is created blank
      */
     void attach(long sizeBytes, boolean create) throws IOException;
+
+    /** Returns 0, unless the replica is sparse and has yet to be created: then a number that was never used before. */
+    long seedRequest();
+
+    /** Describes the data of a primary that has no connection, for a blank standby. Returns null if it cannot yet. */
+    @Nullable
+    ReplicaSeed seed() throws IOException;
+
+    /** Creates a sparse standby. */
+    void create(ReplicaSeed seed) throws IOException;
+
+    /**
+     * Returns whether a standby's host has room for further writes.
+     *
+     * @param primaryBytes what the replica will take once it has caught up; 0 if it has, or if that is unknown
+     * @param connected lowers the bar, so that the standby does not come and go
+     */
+    boolean hasRoom(long primaryBytes, boolean connected) throws IOException;
+
+    /** Returns whether a write to the replica may have failed because the host's disk is full. */
+    boolean isHostFull() throws IOException;
+
+    /** Adapts the replica to the host's free space, and returns its condition. */
+    ReplicaHealth tend() throws IOException;
+
+    /** Makes {@link #compare} begin again, and work without pauses. */
+    void compareNow();
+
+    /** Continues the periodic comparison of a primary with its standby, and returns whether it is complete. */
+    boolean compare() throws IOException;
+
+    /** Returns whether all differences are known to lie outside of files. */
+    boolean differsOutsideFiles();
+
+    /** Unmounts and checks a primary's file system. Returns null while that continues in the background. */
+    @Nullable
+    Checked check(boolean repair) throws IOException;
 
     /**
      * Starts to connect to the peer.

@@ -5,11 +5,14 @@ import io.skep.agent.exec.ReplicaDevice.Disk;
 import io.skep.agent.exec.ReplicaDevice.Link;
 import io.skep.agent.exec.ReplicaDevice.Peer;
 import io.skep.agent.exec.ReplicaDevice.Status;
+import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaOrder;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.ReplicaRepair;
 import io.skep.wire.ReplicaReport;
 import io.skep.wire.ReplicaReport.Event;
+import io.skep.wire.ReplicaSeed;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,6 +33,15 @@ public final class ReplicaController {
     private static final Duration CONNECT_PERIOD = Duration.ofSeconds(2);
     private static final Duration ATTACH_PERIOD = Duration.ofSeconds(30);
     private static final Duration GROW_PERIOD = Duration.ofSeconds(1);
+    private static final Duration MOUNT_PERIOD = Duration.ofSeconds(10);
+
+    /** How long a primary that cannot mount its replica waits for the standby to take over. */
+    private static final Duration HANDOVER_WAIT = Duration.ofSeconds(30);
+
+    /** Each change of the health is a Raft write, and a leader of 0.4.0 records none. */
+    private static final Duration HEALTH_PERIOD = Duration.ofSeconds(5);
+
+    private static final long DISK_BYTES_STEP = 16 << 20;
     private static final int PERCENT_STEP = 10;
 
     /** Sends a report, and waits a limited time for the leader's response. */
@@ -42,6 +54,7 @@ public final class ReplicaController {
     private final ReplicaDevice device;
     private final Leader leader;
     private final long generation;
+    private final ReplicaHealer healer;
     private ReplicaPair pair = ReplicaPair.getDefaultInstance();
     private Instant now = Instant.MIN;
     private boolean started;
@@ -53,6 +66,15 @@ public final class ReplicaController {
     private String growError = "";
     private String error = "";
     private long neededBytes;
+    private ReplicaHealth health = ReplicaHealth.getDefaultInstance();
+    private Instant healthAt = Instant.MIN;
+    private String mountError = "";
+    private Instant mountAt = Instant.MIN;
+    private @Nullable Instant handoverEnd;
+    private Instant seedAt = Instant.MIN;
+
+    /** The standby has left for lack of space, although its order may still call it in sync. */
+    private boolean crowded;
 
     /** The leader has accepted a report on this epoch, so the next one waits for a newer order. */
     private long answeredEpoch = -1;
@@ -61,10 +83,12 @@ public final class ReplicaController {
         this.device = device;
         this.leader = leader;
         this.generation = generation;
+        this.healer = new ReplicaHealer(device);
     }
 
     /** Makes one pass. The role of the orders never changes. */
-    public void step(ReplicaOrder order, Instant time) {
+    public void step(ReplicaOrder received, Instant time) {
+        ReplicaOrder order = withoutEarlierRepair(received);
         boolean primary = order.getRole() == ReplicaOrder.Role.PRIMARY;
         if (order.getPair().getSizeBytes() > pair.getSizeBytes()) {
             // A fast writer is using up the rest.
@@ -77,16 +101,39 @@ public final class ReplicaController {
                 // It may be from an earlier role.
                 device.permit(false);
                 started = true;
+                health = primary ? pair.getPrimaryHealth() : pair.getStandbyHealth();
             }
             String problem = primary ? asPrimary(order, order.getPeerId()) : asStandby(order.getPeerId());
-            error = problem.isEmpty() ? growError : problem;
+            if (!primary) {
+                health = device.tend();
+            }
+            error = problem.isEmpty() && !primary ? growError : problem;
         } catch (IOException e) {
             error = String.valueOf(e.getMessage());
         }
         if (!error.equals(primary ? pair.getPrimaryError() : pair.getStandbyError())
                 || neededBytes > pair.getSizeBytes()) {
             var _ = send(Event.NONE, 0);
+        } else if (!now.isBefore(healthAt) && hasHealthChanged(primary)) {
+            healthAt = now.plus(HEALTH_PERIOD);
+            var _ = send(Event.NONE, 0);
         }
+    }
+
+    /** Its choice of a replica was meant for the other node. */
+    private ReplicaOrder withoutEarlierRepair(ReplicaOrder order) {
+        return order.getPair().hasRepair() && order.getPair().getRepair().getGeneration() != generation
+                ? order.toBuilder()
+                        .setPair(order.getPair().toBuilder().clearRepair())
+                        .build()
+                : order;
+    }
+
+    private boolean hasHealthChanged(boolean primary) {
+        ReplicaHealth recorded = primary ? pair.getPrimaryHealth() : pair.getStandbyHealth();
+        long bytes = recorded.getDiskBytes();
+        return Math.abs(health.getDiskBytes() - bytes) > Math.max(DISK_BYTES_STEP, bytes / 20)
+                || (primary && !health.toBuilder().setDiskBytes(bytes).build().equals(recorded));
     }
 
     /** Takes the replica down for a shutdown of the host, and lets the standby of a primary take over at once. */
@@ -107,15 +154,39 @@ public final class ReplicaController {
             device.permit(false);
         }
         if (status.disk() == Disk.DOWN || status.disk() == Disk.FAILED) {
+            mountError = "";
             return withoutDisk(status, peer);
         } else if (pair.getState() == State.RECOVERING || (order.getDemote() && isInSync(status, peer))) {
             stepDown(status, peer, pair.getState() == State.RECOVERING ? Event.IN_SYNC : Event.DEMOTED);
+        } else if (handsOver(order, status, peer)) {
+            device.permit(false);
+            if (status.primary()) {
+                device.release();
+            }
+            return unavailable(mountError);
         } else if (status.primary()) {
             serve(status, peer);
+            care(order, peer);
+            return mountError;
         } else {
             return promote(status, peer);
         }
         return "";
+    }
+
+    /** The other replica gets one chance, unless it has just failed too. */
+    private boolean handsOver(ReplicaOrder order, Status status, @Nullable Peer peer) {
+        if (handoverEnd == null
+                && !mountError.isEmpty()
+                && !status.mounted()
+                && order.getUniform()
+                && pair.getState() == State.IN_SYNC
+                && isInSync(status, peer)
+                && !pair.getStandbyHealth().getDamaged()
+                && !ReplicaHealer.isChecking(pair)) {
+            handoverEnd = now.plus(HANDOVER_WAIT);
+        }
+        return handoverEnd != null && now.isBefore(handoverEnd);
     }
 
     private String withoutDisk(Status status, @Nullable Peer peer) throws IOException {
@@ -202,7 +273,21 @@ public final class ReplicaController {
     private void becomePrimary(boolean force) throws IOException {
         device.setPrimaryGeneration(generation);
         device.promote(force);
-        device.mount();
+        mount();
+    }
+
+    private void mount() {
+        if (ReplicaHealer.isChecking(pair)) {
+            mountAt = Instant.MIN;
+        } else if (!now.isBefore(mountAt)) {
+            try {
+                device.mount();
+            } catch (IOException e) {
+                mountError = String.valueOf(e.getMessage());
+                mountAt = now.plus(MOUNT_PERIOD);
+                health = health.toBuilder().setDamaged(true).build();
+            }
+        }
     }
 
     private void serve(Status status, @Nullable Peer peer) throws IOException {
@@ -222,9 +307,61 @@ public final class ReplicaController {
         }
         if (!status.frozen()) {
             if (!status.mounted()) {
-                device.mount();
+                mount();
             }
             grow(true);
+        }
+    }
+
+    /** Does what can wait until the primary serves. */
+    private void care(ReplicaOrder order, @Nullable Peer peer) throws IOException {
+        Status status = device.status();
+        if (status.mounted()) {
+            mountError = "";
+        }
+        healer.follow(pair);
+        ReplicaHealth seen = device.tend();
+        health = seen.toBuilder()
+                .setDamaged(status.mounted() ? seen.getDamaged() : health.getDamaged())
+                .setGrowthError(growError)
+                .build();
+        answerSeedRequest(status, peer);
+        boolean inSync = isInSync(status, peer);
+        if (healer.step(order, health, inSync, status.mounted()) && inSync && send(Event.ALONE, 0)) {
+            // The next connection copies the marked blocks.
+            answeredEpoch = pair.getEpoch();
+            device.permit(true);
+            device.disconnect();
+        }
+        ReplicaRepair outcome = healer.outcome();
+        if (outcome != null) {
+            if (outcome.getPhase() == ReplicaRepair.Phase.SUCCEEDED) {
+                mountError = "";
+                health = health.toBuilder().clearDamaged().build();
+            }
+            var _ = leader.accepts(newReport().setRepair(outcome).build(), error);
+        }
+    }
+
+    /** A sync with a former standby would clear bits on which the answer relies. */
+    private void answerSeedRequest(Status status, @Nullable Peer peer) throws IOException {
+        long request = pair.getSeed().getRequest();
+        if (request != 0
+                && pair.getSeed().getGeneration() == 0
+                && !now.isBefore(seedAt)
+                && status.permitted()
+                && !status.frozen()
+                && status.link() == Link.CONNECTING
+                && Objects.equals(peer, status.peer())) {
+            ReplicaSeed seed = device.seed();
+            if (seed != null) {
+                seedAt = now.plus(CONNECT_PERIOD);
+                var _ = leader.accepts(
+                        newReport()
+                                .setSeed(seed.toBuilder().setRequest(request))
+                                .build(),
+                        error);
+            }
         }
     }
 
@@ -268,7 +405,19 @@ public final class ReplicaController {
             return "its replica is newer than the cluster state knows; to use it, run \"skep volume adopt\"";
         }
         boolean trusted = pair.getState() == State.IN_SYNC || pair.getState() == State.PROMOTING;
-        if (status.disk() == Disk.DOWN || (status.disk() == Disk.FAILED && !trusted)) {
+        crowded = !recovering && !pair.getPrimaryOutdated() && lacksRoom(status, trusted);
+        if (crowded) {
+            if (status.disk() != Disk.DOWN) {
+                // DRBD marks the replica as outdated, and lets the primary continue even without a quorum.
+                device.down();
+                attachAt = Instant.MIN;
+            }
+            if (trusted) {
+                report(Event.STANDBY_OUTDATED);
+            }
+            return "its disk lacks space for the replica; free some";
+        }
+        if ((status.disk() == Disk.DOWN || (status.disk() == Disk.FAILED && !trusted)) && (recovering || isSeeded())) {
             attach(!recovering);
             status = device.status();
         }
@@ -291,6 +440,46 @@ public final class ReplicaController {
             report(Event.PRIMARY_OUTDATED);
         }
         return "";
+    }
+
+    /** A standby stays, however full, while its replica may be the only good one. */
+    private boolean lacksRoom(Status status, boolean trusted) throws IOException {
+        long primaryBytes = trusted || status.disk() == Disk.UP_TO_DATE
+                ? 0
+                : pair.getPrimaryHealth().getDiskBytes();
+        if (status.disk() != Disk.DOWN) {
+            return status.peerPrimary()
+                    && status.peerDisk() == Disk.UP_TO_DATE
+                    && pair.getState() != State.PROMOTING
+                    && !device.hasRoom(primaryBytes, true);
+        } else if (trusted) {
+            // A power cut may have come between a failed write and its mark.
+            return crowded || device.isHostFull();
+        }
+        return pair.getPrimaryError().isEmpty() && !device.hasRoom(primaryBytes, false);
+    }
+
+    /** Returns false while a blank, sparse replica waits for the primary's answer. */
+    private boolean isSeeded() {
+        long request = device.seedRequest();
+        if (request == 0) {
+            return true;
+        } else if (pair.getSeed().getRequest() != request) {
+            var _ = leader.accepts(
+                    newReport()
+                            .setSeed(ReplicaSeed.newBuilder().setRequest(request))
+                            .build(),
+                    error);
+        } else if (pair.getSeed().getGeneration() != 0 && !now.isBefore(attachAt)) {
+            try {
+                device.create(pair.getSeed());
+                return true;
+            } catch (IOException e) {
+                attachError = String.valueOf(e.getMessage());
+                attachAt = now.plus(ATTACH_PERIOD);
+            }
+        }
+        return false;
     }
 
     private void fence(Status status) throws IOException {
@@ -353,13 +542,13 @@ public final class ReplicaController {
     }
 
     private boolean send(Event event, int percent) {
-        return leader.accepts(
-                ReplicaReport.newBuilder()
-                        .setEvent(event)
-                        .setEpoch(pair.getEpoch())
-                        .setPercent(percent)
-                        .setSizeBytes(neededBytes)
-                        .build(),
-                error);
+        return leader.accepts(newReport().setEvent(event).setPercent(percent).build(), error);
+    }
+
+    private ReplicaReport.Builder newReport() {
+        return ReplicaReport.newBuilder()
+                .setEpoch(pair.getEpoch())
+                .setSizeBytes(neededBytes)
+                .setHealth(health);
     }
 }

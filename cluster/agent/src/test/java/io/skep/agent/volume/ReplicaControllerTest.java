@@ -8,6 +8,7 @@ import io.skep.agent.exec.ReplicaDevice.Peer;
 import io.skep.wire.ReplicaOrder;
 import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaPair.State;
+import io.skep.wire.ReplicaRepair.Phase;
 import io.skep.wire.ReplicaReport;
 import java.io.IOException;
 import java.time.Instant;
@@ -236,6 +237,124 @@ final class ReplicaControllerTest {
         assertThat(step(State.RECOVERING, 2)).containsExactly("attach", "connect");
     }
 
+    @Test
+    void aBlankStandbyUsesOnlyTheAnswerToItsOwnRequest() {
+        order.setRole(Role.STANDBY)
+                .getPairBuilder()
+                .getSeedBuilder()
+                .setRequest(4)
+                .setGeneration(8);
+        replica.disk = Disk.DOWN;
+        replica.seedRequest = 5;
+        assertThat(step(State.ALONE, 1)).containsExactly("seed 5");
+        order.getPairBuilder().getSeedBuilder().clear().setRequest(5);
+        assertThat(step(State.ALONE, 1)).isEmpty();
+        order.getPairBuilder().getSeedBuilder().setGeneration(8);
+        assertThat(step(State.ALONE, 1)).containsExactly("create", "attach or create", "connect and discard");
+    }
+
+    @Test
+    void aPrimaryDescribesItsDataOnlyAfterItHasLeftItsFormerStandby() {
+        serve();
+        replica.inSyncWith(FORMER_PEER);
+        order.getPairBuilder().getSeedBuilder().setRequest(5);
+        leaderAccepts = false;
+        assertThat(step(State.ALONE, 1)).containsExactly("ALONE@1");
+        leaderAccepts = true;
+        assertThat(step(State.ALONE, 1))
+                .containsExactly("ALONE@1", "permit", "disconnect", "connect", "describe", "seed 5");
+    }
+
+    @Test
+    void aStandbyWithoutRoomLeavesEvenWithoutAQuorumAndReturnsWithRoom() {
+        standBy();
+        replica.room = false;
+        leaderAccepts = false;
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("down", "STANDBY_OUTDATED@1");
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("STANDBY_OUTDATED@1");
+        assertThat(step(State.ALONE, 2)).isEmpty();
+        replica.room = true;
+        assertThat(step(State.ALONE, 2)).startsWith("attach or create");
+    }
+
+    @Test
+    void aStandbyWithoutRoomStaysWhileItMayBeNeeded() {
+        standBy();
+        replica.room = false;
+        replica.peerDisk = Disk.FAILED;
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("PRIMARY_OUTDATED@1");
+        replica.peerDisk = Disk.UP_TO_DATE;
+        assertThat(step(State.PROMOTING, 2)).containsExactly("disconnect", "FENCED@2");
+    }
+
+    @Test
+    void aStandbyThatBootsWithAFullDiskIsNotPromoted() {
+        order.setRole(Role.STANDBY);
+        replica.disk = Disk.DOWN;
+        replica.hostFull = true;
+        assertThat(step(State.PROMOTING, 1)).containsExactly("STANDBY_OUTDATED@1");
+    }
+
+    @Test
+    void aPrimaryThatCannotMountHandsOverOnceUnlessTheOtherHasFailedToo() {
+        order.setUniform(true).getPairBuilder().getStandbyHealthBuilder().setDamaged(true);
+        replica.inSyncWith(PEER);
+        replica.mountFails = true;
+        assertThat(step(State.IN_SYNC, 1)).containsExactly(PROMOTE, "mount");
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("compare");
+        order.getPairBuilder().clearStandbyHealth();
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("release", "UNAVAILABLE@1");
+        now = now.plusSeconds(30);
+        assertThat(step(State.IN_SYNC, 1)).containsExactly(PROMOTE, "mount");
+        assertThat(step(State.IN_SYNC, 1)).isEmpty();
+    }
+
+    @Test
+    void differencesAreOverwrittenUnaskedOnlyIfTheStandbyAloneHasShownDamage() {
+        serveWithDifferences();
+        assertThat(step(State.IN_SYNC, 1)).isEmpty();
+        order.getPairBuilder().getStandbyHealthBuilder().setDamaged(true);
+        replica.health.setDamaged(true);
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("compare");
+        replica.health.setDamaged(false);
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("ALONE@1", "permit", "disconnect");
+    }
+
+    @Test
+    void aRepairChoosesNoCopyOfAFileByItself() {
+        serveWithDifferences();
+        order.getPairBuilder().getRepairBuilder().setNumber(1).setGeneration(GENERATION);
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("compare", "FAILED");
+        order.getPairBuilder().getRepairBuilder().setNumber(2).setKeepPrimary(true);
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("compare", "STOPPING");
+        order.getPairBuilder().getRepairBuilder().setPhase(Phase.CHECKING).setGeneration(GENERATION - 1);
+        assertThat(step(State.IN_SYNC, 1))
+                .as("the choice of the former primary")
+                .isEmpty();
+        order.getPairBuilder().getRepairBuilder().setGeneration(GENERATION);
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("ALONE@1", "permit", "disconnect");
+        replica.health.clear();
+        assertThat(step(State.ALONE, 2)).containsExactly("connect", "repair", "SUCCEEDED");
+        assertThat(step(State.ALONE, 2)).containsExactly("SUCCEEDED");
+    }
+
+    @Test
+    void aRepairChangesNothingIfThePrimaryHasTheDamagedCopy() {
+        serveWithDifferences();
+        replica.outsideFiles = true;
+        replica.sound = false;
+        order.getPairBuilder().getRepairBuilder().setNumber(1).setGeneration(GENERATION);
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("compare", "STOPPING");
+        order.getPairBuilder().getRepairBuilder().setPhase(Phase.CHECKING);
+        assertThat(step(State.IN_SYNC, 1)).containsExactly("check", "FAILED");
+    }
+
+    private void serveWithDifferences() {
+        serve();
+        order.setUniform(true);
+        replica.health.setDifferingBytes(4096);
+    }
+
     private void serve() {
         replica.primary = true;
         replica.mounted = true;
@@ -265,6 +384,11 @@ final class ReplicaControllerTest {
     private boolean answer(ReplicaReport report) {
         if (report.getEvent() != ReplicaReport.Event.NONE) {
             actions.add(report.getEvent() + "@" + report.getEpoch());
+        }
+        if (report.hasSeed()) {
+            actions.add("seed " + report.getSeed().getRequest());
+        } else if (report.hasRepair()) {
+            actions.add(report.getRepair().getPhase().name());
         }
         return leaderAccepts;
     }

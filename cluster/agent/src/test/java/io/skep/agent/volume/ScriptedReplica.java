@@ -1,6 +1,8 @@
 package io.skep.agent.volume;
 
 import io.skep.agent.exec.ReplicaDevice;
+import io.skep.wire.ReplicaHealth;
+import io.skep.wire.ReplicaSeed;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +18,14 @@ final class ScriptedReplica implements ReplicaDevice {
     boolean mounted;
     boolean permitted;
     boolean attachFails;
+    boolean mountFails;
+    boolean room = true;
+    boolean hostFull;
+    boolean outsideFiles;
+    boolean sound = true;
+    long seedRequest;
     long generation;
+    final ReplicaHealth.Builder health = ReplicaHealth.newBuilder();
 
     @Nullable
     Peer peer;
@@ -99,9 +108,12 @@ final class ScriptedReplica implements ReplicaDevice {
     }
 
     @Override
-    public void mount() {
-        mounted = true;
+    public void mount() throws IOException {
+        mounted = !mountFails;
         changed("mount");
+        if (mountFails) {
+            throw new IOException("bad superblock");
+        }
     }
 
     @Override
@@ -133,5 +145,59 @@ final class ScriptedReplica implements ReplicaDevice {
     @Override
     public void setPrimaryGeneration(long next) {
         generation = next;
+    }
+
+    @Override
+    public long seedRequest() {
+        return seedRequest;
+    }
+
+    @Override
+    public ReplicaSeed seed() {
+        changed("describe");
+        return ReplicaSeed.newBuilder().setGeneration(8).build();
+    }
+
+    @Override
+    public void create(ReplicaSeed seed) {
+        seedRequest = 0;
+        changed("create");
+    }
+
+    @Override
+    public boolean hasRoom(long primaryBytes, boolean connected) {
+        return room;
+    }
+
+    @Override
+    public boolean isHostFull() {
+        return hostFull;
+    }
+
+    @Override
+    public ReplicaHealth tend() {
+        return health.build();
+    }
+
+    @Override
+    public void compareNow() {
+        changed("compare");
+    }
+
+    @Override
+    public boolean compare() {
+        return link == Link.CONNECTED;
+    }
+
+    @Override
+    public boolean differsOutsideFiles() {
+        return outsideFiles;
+    }
+
+    @Override
+    public Checked check(boolean repair) {
+        mounted = false;
+        changed(repair ? "repair" : "check");
+        return new Checked(sound, "");
     }
 }

@@ -21,6 +21,8 @@ public record Activity(
         boolean automatic,
         boolean waiting,
         boolean stopsTasks) {
+    static final String REPAIR_PREFIX = "repair/";
+
     public Activity {
         data = List.copyOf(data);
     }
@@ -53,6 +55,8 @@ public record Activity(
     public String title() {
         if (kind == ActivityKind.RUN) {
             return "a \"skep run\" command of " + StackUpdates.title(stack);
+        } else if (id.startsWith(REPAIR_PREFIX)) {
+            return "the repair of volume " + id.substring(REPAIR_PREFIX.length());
         } else if (kind.deploys() || data.isEmpty()) {
             return "the " + kind.noun() + " of " + StackUpdates.title(stack);
         }

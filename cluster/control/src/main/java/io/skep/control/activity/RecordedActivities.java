@@ -6,6 +6,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.ActivityLease;
 import io.skep.wire.ReplicaPair;
+import io.skep.wire.ReplicaRepair;
 import io.skep.wire.RetiredReplica;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
@@ -42,6 +43,13 @@ public final class RecordedActivities {
         ReplicaPair.State state = volume.getReplication().getPair().getState();
         return volume.getReplication().hasPair()
                 && (state == ReplicaPair.State.CONVERTING || state == ReplicaPair.State.REVERTING);
+    }
+
+    /** A repair is an activity from when it stops the tasks. Its comparison is in nobody's way. */
+    public static boolean hasRepair(VolumeRecord volume) {
+        ReplicaRepair.Phase phase =
+                volume.getReplication().getPair().getRepair().getPhase();
+        return phase == ReplicaRepair.Phase.STOPPING || phase == ReplicaRepair.Phase.CHECKING;
     }
 
     /** Returns whether an unfinished operation relies on a record, so that no cleanup may remove it or its owner. */
@@ -87,6 +95,9 @@ public final class RecordedActivities {
         if (hasJob(volume)) {
             add.accept(job(volume, volume.getJob()));
         }
+        if (hasRepair(volume)) {
+            add.accept(repair(volume));
+        }
         if (hasRename(volume)) {
             add.accept(rename(volume.getStack(), volume.getRename()));
         }
@@ -126,6 +137,12 @@ public final class RecordedActivities {
     public static Activity rename(String stack, VolumeRename rename) {
         return Activity.ofStack(ActivityKind.RENAME, stack, List.of(rename.getFrom(), rename.getTo()))
                 .withId(rename.getId());
+    }
+
+    /** Like a restore, it stops the tasks and changes their data. */
+    public static Activity repair(VolumeRecord volume) {
+        return Activity.ofStack(ActivityKind.RESTORE, volume.getStack(), List.of(volume.getName()))
+                .withId(Activity.REPAIR_PREFIX + volume.getName());
     }
 
     public static Activity conversion(VolumeRecord volume) {

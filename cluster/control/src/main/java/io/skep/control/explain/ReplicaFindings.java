@@ -5,12 +5,14 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.common.ByteSizes;
 import io.skep.common.ShellWords;
 import io.skep.control.volume.DataArchitecture;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.replica.ReplicaStatus;
 import io.skep.store.ClusterState;
+import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.RetiredReplica;
 import io.skep.wire.VolumeRecord;
@@ -18,7 +20,7 @@ import io.skep.wire.VolumeReplication;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the replicated volumes that would not survive the loss of their node. */
+/** Finds the replicated volumes that are damaged or full, or would not survive the loss of their node. */
 public final class ReplicaFindings {
     private ReplicaFindings() {}
 
@@ -32,6 +34,8 @@ public final class ReplicaFindings {
         for (VolumeRecord volume : visible.volumes().values()) {
             if (volume.hasReplication()) {
                 addRisk(state, volume, findings);
+                addDamage(state, volume, findings);
+                addSpace(state, volume, findings);
                 addArchitecture(state, volume, findings);
                 Replicas.kept(volume).forEach(replica -> findings.add(kept(state, volume, replica)));
             }
@@ -74,6 +78,58 @@ public final class ReplicaFindings {
                     volume,
                     "would not fail over by itself: " + obstacle,
                     new Hint("see what the loss of each node would do", "skep node preview-loss")));
+        }
+    }
+
+    private static void addDamage(ClusterState state, VolumeRecord volume, List<Finding> findings) {
+        ReplicaHealth health = Replicas.pair(volume).getPrimaryHealth();
+        String owner = VolumeRecords.ownerName(state, volume);
+        Hint repair = new Hint(
+                "back it up, and repair it, which stops its tasks for a check",
+                "skep volume repair " + volume.getName());
+        if (health.getDamaged()) {
+            findings.add(finding(
+                            FindingCode.REPLICA_DAMAGED,
+                            Severity.CRITICAL,
+                            volume,
+                            "its file system on node " + owner + " has errors",
+                            repair)
+                    .withKey("file system"));
+        }
+        if (health.getDifferingBytes() > 0) {
+            String standby = VolumeRecords.nodeName(state, Replicas.pair(volume).getStandbyId());
+            findings.add(finding(
+                            FindingCode.REPLICAS_DIFFER,
+                            Severity.CRITICAL,
+                            volume,
+                            "its copies on " + owner + " and " + standby + " differ in "
+                                    + ByteSizes.format(health.getDifferingBytes())
+                                    + ", so one of the two disks may be failing",
+                            repair)
+                    .withKey("comparison"));
+        }
+    }
+
+    private static void addSpace(ClusterState state, VolumeRecord volume, List<Finding> findings) {
+        ReplicaPair pair = Replicas.pair(volume);
+        ReplicaHealth health = pair.getPrimaryHealth();
+        String cause = health.getGrowthError();
+        if (health.getFull() || !cause.isEmpty()) {
+            String nodes =
+                    "node " + VolumeRecords.ownerName(state, volume) + (pair.getSparse() ? "" : " and on its standby");
+            Hint space = new Hint("free space on " + nodes + ", or delete files in the volume", "");
+            Hint repair =
+                    new Hint("if there is space, check its file system", "skep volume repair " + volume.getName());
+            findings.add((cause.isEmpty()
+                            ? finding(FindingCode.REPLICA_FULL, Severity.CRITICAL, volume, "is full", space)
+                            : finding(
+                                    FindingCode.REPLICA_FULL,
+                                    Severity.CRITICAL,
+                                    volume,
+                                    (health.getFull() ? "is full: " : "will become full: ") + cause,
+                                    space,
+                                    repair))
+                    .withKey("space"));
         }
     }
 

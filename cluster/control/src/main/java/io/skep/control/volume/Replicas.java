@@ -11,6 +11,7 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.RetiredReplica;
@@ -21,6 +22,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,6 +98,21 @@ public final class Replicas {
         return labelled > 0 ? labelled : SIZE_DEFAULT_BYTES;
     }
 
+    /** Returns whether a new replica of a volume would be sparse. The size label asks for reserved space. */
+    public static boolean wouldBeSparse(ClusterState state, VolumeRecord volume) {
+        return !volume.containsLabels(SkepLabel.VOLUME_SIZE.key()) && isUniform(state, "");
+    }
+
+    /** Returns whether the managers, and a peer or else all nodes that could become one, are newer than 0.4.0. */
+    public static boolean isUniform(ClusterState state, String peerId) {
+        Stream<Node> peers = peerId.isEmpty()
+                ? state.nodes().values().stream()
+                        .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS)
+                : Stream.ofNullable(state.nodes().get(peerId));
+        return NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)
+                && peers.allMatch(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES);
+    }
+
     /** Returns why a node can have no replica, completing its name, or null. */
     public static @Nullable String unsupported(Node node) {
         if (!NodeCapabilities.isSkep(node)) {
@@ -126,7 +143,7 @@ public final class Replicas {
     public static VolumeRecord enter(VolumeRecord volume, State state, Instant now) {
         return with(volume, pair -> {
             if (state != State.ALONE) {
-                pair.clearInSyncUntil();
+                pair.clearInSyncUntil().clearSeed();
             } else if (isInSync(volume)) {
                 pair.setInSyncUntil(ProtoTimes.timestamp(now));
             }
@@ -148,6 +165,11 @@ public final class Replicas {
                 pair -> pair.setStandbyId(volume.getNodeId())
                         .setPrimaryAddress(before.getStandbyAddress())
                         .setStandbyAddress(before.getPrimaryAddress())
+                        .setPrimaryHealth(ReplicaHealth.newBuilder()
+                                .setDiskBytes(before.getStandbyHealth().getDiskBytes()))
+                        .setStandbyHealth(ReplicaHealth.newBuilder()
+                                .setDiskBytes(before.getPrimaryHealth().getDiskBytes())
+                                .setDamaged(before.getPrimaryHealth().getDamaged()))
                         .clearPrimaryUnavailable()
                         .clearPrimaryOutdated()
                         .clearPrimaryError()
@@ -178,6 +200,8 @@ public final class Replicas {
                         .clearStandbyUnfitSince()
                         .clearInSyncUntil()
                         .clearStandbyEstablished()
+                        .clearStandbyHealth()
+                        .clearSeed()
                         .clearManual());
     }
 
@@ -224,7 +248,8 @@ public final class Replicas {
                 .setNumber(pair.getNumber())
                 .setSecret(pair.getSecret())
                 .setEpoch(pair.getEpoch())
-                .setSizeBytes(pair.getSizeBytes());
+                .setSizeBytes(pair.getSizeBytes())
+                .setSparse(pair.getSparse());
         return next.build();
     }
 
@@ -277,6 +302,7 @@ public final class Replicas {
                     .getPairBuilder()
                     .setState(State.RECOVERING)
                     .clearForce()
+                    .clearSeed()
                     .clearCaughtUp()
                     .clearLast();
         }

@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,7 @@ public final class DrbdHost {
     private final Path directory;
     private final Path runDirectory;
     private final Lock setup = new ReentrantLock(true);
+    private final Map<Path, Long> promisedBytes = new ConcurrentHashMap<>();
     private boolean prepared;
 
     /**
@@ -77,6 +80,11 @@ public final class DrbdHost {
             }
         }
         return resources;
+    }
+
+    /** Shared by the instances of {@link ReplicaSpace}. */
+    Map<Path, Long> promisedBytes() {
+        return promisedBytes;
     }
 
     @Nullable
@@ -160,10 +168,14 @@ public final class DrbdHost {
         }
         loadModule();
         Path handler = handler();
-        Path written = handler.resolveSibling("handler.new");
-        Files.writeString(written, handlerScript(runDirectory));
-        Files.setAttribute(written, "unix:mode", 0700);
-        Files.move(written, handler, StandardCopyOption.ATOMIC_MOVE);
+        // The disk may be full.
+        if (!Files.isExecutable(handler)
+                || !KernelFile.read(handler.toString()).text().equals(handlerScript(runDirectory))) {
+            Path written = handler.resolveSibling("handler.new");
+            Files.writeString(written, handlerScript(runDirectory));
+            Files.setAttribute(written, "unix:mode", 0700);
+            Files.move(written, handler, StandardCopyOption.ATOMIC_MOVE);
+        }
         if (!Files.isExecutable(handler)) {
             throw new IOException("DRBD cannot run " + handler + "; mount its file system without noexec");
         }
@@ -178,14 +190,19 @@ public final class DrbdHost {
     private static String handlerScript(Path runDirectory) {
         return """
             #!/bin/sh
-            run=%s
+            run=%1$s
             case $1 in
               fence-peer) [ -e "$run/$2.alone" ] && exit 4; exit 1 ;;
               local-io-error)
                 line=$(grep "^ *${2#minor-}: " /proc/drbd)
-                case $line in *ro:Primary*/UpToDate\\ *|*ro:Secondary*) : >"$run/$2/%s" && sync "$run/$2/" ;; esac ;;
+                case $line in *ro:Primary*/UpToDate\\ *|*ro:Secondary*)
+                  replica=$(readlink "$run/$2")
+                  true >"$run/${replica##*/}.%2$s"
+                  true >"$replica/%2$s" || { rm -f "$replica/%3$s"; true >"$replica/%2$s"; }
+                  sync "$replica" ;;
+                esac ;;
             esac
             exit 0
-            """.formatted(ShellWords.quote(runDirectory.toString()), DrbdResource.FAILED);
+            """.formatted(ShellWords.quote(runDirectory.toString()), DrbdResource.FAILED, ReplicaSpace.RESERVE);
     }
 }

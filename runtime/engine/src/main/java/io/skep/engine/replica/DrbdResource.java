@@ -1,11 +1,11 @@
 package io.skep.engine.replica;
 
 import io.skep.common.ReplicaPorts;
-import io.skep.engine.file.HostMounts;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
 import io.skep.linux.KernelFile;
+import io.skep.linux.OpenFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Lock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +26,14 @@ public final class DrbdResource {
 
     private static final String SETUP = "drbdsetup-84";
     private static final long MEBIBYTE = 1 << 20;
-    private static final Duration FILE_SYSTEM_WAIT = Duration.ofSeconds(3);
-    private static final Duration UNMOUNT_WAIT = Duration.ofSeconds(60);
+    private static final String CREATED = "created";
+    private static final String SPARSE = "sparse";
+    private static final String COMPARISON_OPTION = "--verify-alg=sha256";
+    private static final int SEED_RANGES_MAX = 4096;
+    private static final Duration WRITE_WAIT = Duration.ofSeconds(30);
+
+    /** ext4 in Linux 6.1 silently punches no holes beyond 4 TiB, and the replica may grow while it is attached. */
+    private static final long THIN_SYNC_BYTES_MAX = 2L << 40;
 
     private final DrbdHost host;
     private final Path directory;
@@ -36,11 +43,12 @@ public final class DrbdResource {
     private final String name;
     private final LoopFile data;
     private final LoopFile metadata;
-
-    /** A program that uses the file system. It blocks while that is frozen, and the caller has to end the freeze. */
-    private @Nullable Process pending;
-
-    private long fileSystemBytes;
+    private final FileSystemJobs jobs;
+    private final ReplicaFileSystem fileSystem;
+    private final ReplicaSpace space;
+    private final ReplicaComparison comparison;
+    private boolean uniform;
+    private @Nullable Long seedDeadlineNanos;
 
     DrbdResource(DrbdHost host, Path directory, Path runDirectory, int number) {
         this.host = host;
@@ -51,6 +59,40 @@ public final class DrbdResource {
         this.name = "skep-" + directory.getFileName();
         this.data = new LoopFile(directory.resolve("data.img"));
         this.metadata = new LoopFile(directory.resolve("meta.img"));
+        this.jobs = new FileSystemJobs(runDirectory.resolve(name));
+        this.fileSystem = new ReplicaFileSystem(this, data, jobs);
+        this.space = new ReplicaSpace(
+                this, data, metadata, new ReplicaTrimmer(data, mountPoint(), jobs), host.promisedBytes());
+        this.comparison = new ReplicaComparison(this, data, new DifferingFiles(device(), data.file(), jobs));
+    }
+
+    public ReplicaFileSystem fileSystem() {
+        return fileSystem;
+    }
+
+    public ReplicaSpace space() {
+        return space;
+    }
+
+    public ReplicaComparison comparison() {
+        return comparison;
+    }
+
+    String device() {
+        return "/dev/drbd" + minor;
+    }
+
+    public boolean exists() {
+        return Files.exists(directory.resolve(CREATED));
+    }
+
+    public boolean isSparse() {
+        return Files.exists(directory.resolve(SPARSE));
+    }
+
+    /** Says that the peer is newer than 0.4.0, and so sets its sector size and the digest for comparisons too. */
+    public void setUniform(boolean value) {
+        uniform = value;
     }
 
     public Path directory() {
@@ -79,7 +121,76 @@ public final class DrbdResource {
         return runDirectory.resolve(MINOR + minor);
     }
 
-    /** Brings the resource up, or gives it its disk back. */
+    /** Creates the files of a sparse replica, which must not exist. */
+    public void createSparse(DrbdSeed seed) throws IOException {
+        String dump = seed.dump();
+        Lock turn = host.awaitSetupTurn();
+        Path input = runDirectory.resolve(name + ".seed");
+        try {
+            prepare();
+            beginCreation();
+            AtomicFiles.write(directory.resolve(SPARSE), new byte[0]);
+            allocate(seed.sizeBytes());
+            var _ = metadataCommand("restore-md", Files.writeString(input, dump).toString());
+            completeCreation();
+        } finally {
+            turn.unlock();
+            Files.deleteIfExists(input);
+        }
+    }
+
+    private void beginCreation() throws IOException {
+        if (exists()) {
+            throw new IOException("a replica exists in " + directory);
+        }
+        // What is not copied has to be zero.
+        data.detach();
+        metadata.detach();
+        Files.deleteIfExists(data.file());
+        Files.deleteIfExists(metadata.file());
+        Files.deleteIfExists(failureNote());
+        Files.createDirectories(directory);
+        space.prepareDirectory();
+    }
+
+    private void completeCreation() throws IOException {
+        var _ = Programs.run("sync", metadata.attach(0));
+        AtomicFiles.write(directory.resolve(CREATED), new byte[0]);
+        DiskSync.directory(directory.resolveSibling("."));
+    }
+
+    /** Describes a primary's data for one blank standby. Returns null until its bitmap records all further writes. */
+    public @Nullable DrbdSeed seed() throws IOException {
+        long generation = bitmapGeneration();
+        if (seedDeadlineNanos == null) {
+            seedDeadlineNanos = System.nanoTime() + WRITE_WAIT.toNanos();
+        }
+        // A write that only the former standby has completed is neither in the bitmap nor in the file.
+        if (generation == 0 || (data.isBeingWritten() && System.nanoTime() - seedDeadlineNanos < 0)) {
+            return null;
+        }
+        seedDeadlineNanos = null;
+        comparison.restart(false);
+        try (OpenFile file = data.open(false)) {
+            // Some versions of ZFS take unflushed data for a hole.
+            file.sync();
+            return DrbdSeed.of(generation, deviceBytes(), DataRange.cover(file, SEED_RANGES_MAX));
+        }
+    }
+
+    private long bitmapGeneration() throws IOException {
+        String generations = Programs.run(SETUP, "get-gi", minor);
+        if (!generations.matches("(\\p{XDigit}{16}:){4}.*")) {
+            throw new IOException("failed to read the generations of " + device() + ": " + generations);
+        }
+        return Long.parseUnsignedLong(generations.split(":", -1)[1], 16);
+    }
+
+    /**
+     * Brings the resource up, or gives it its disk back.
+     *
+     * @param create whether a missing replica is created blank and preallocated
+     */
     public void attach(long sizeBytes, boolean create) throws IOException {
         if (status() != null) {
             // It may be frozen, so it must neither wait for others nor delay them.
@@ -95,21 +206,16 @@ public final class DrbdResource {
     }
 
     private void attachDisk(long sizeBytes, boolean create) throws IOException {
-        Path complete = directory.resolve("created");
-        boolean blank = !Files.exists(complete);
-        if (blank && !create) {
+        if (!exists() && !create) {
             throw new IOException("its replica is missing from " + directory);
         }
-        host.prepare();
-        if (!isSetUp() && host.status(number) != null) {
-            throw new IOException("another replica uses /dev/drbd" + minor + "; reboot the node");
-        }
-        if (blank) {
-            Files.createDirectories(directory);
+        space.releaseReserveIfFull();
+        prepare();
+        if (!exists()) {
+            beginCreation();
             allocate(sizeBytes);
             editMetadata("create-md");
-            AtomicFiles.write(complete, new byte[0]);
-            DiskSync.directory(directory.resolveSibling("."));
+            completeCreation();
         }
         Files.deleteIfExists(link());
         Files.createSymbolicLink(link(), directory);
@@ -118,23 +224,40 @@ public final class DrbdResource {
             setup("new-minor", name, minor, "0");
         }
         editMetadata("apply-al");
-        if (Files.exists(directory.resolve(FAILED))) {
+        if (Files.exists(directory.resolve(FAILED)) || Files.exists(failureNote())) {
             outdate();
             AtomicFiles.delete(directory.resolve(FAILED));
+            Files.deleteIfExists(failureNote());
         }
+        // Large sectors allow direct I/O on any disk. The apps of earlier volumes may rely on small ones.
+        String disk = data.attach(isSparse() ? 4096 : uniform ? 512 : 0);
+        space.prepareDevice(disk);
         setup(
                 "attach",
                 minor,
-                data.attach(),
-                metadata.attach(),
+                disk,
+                metadata.attach(0),
                 "flexible",
                 "--fencing=resource-and-stonith",
                 "--on-io-error=detach",
                 "--c-plan-ahead=0",
                 "--resync-rate=40M",
-                "--c-min-rate=0");
+                "--c-min-rate=0",
+                "--rs-discard-granularity=" + (isSparse() && sizeBytes() < THIN_SYNC_BYTES_MAX ? 65536 : 0));
         // Attaching accepts only "detach".
         setup("disk-options", minor, "--on-io-error=call-local-io-error");
+    }
+
+    private void prepare() throws IOException {
+        host.prepare();
+        if (!isSetUp() && host.status(number) != null) {
+            throw new IOException("another replica uses " + device() + "; reboot the node");
+        }
+    }
+
+    /** The handler's second mark, in case the disk refuses the first. */
+    private Path failureNote() {
+        return runDirectory.resolve(directory.getFileName() + "." + FAILED);
     }
 
     /** An inconsistent replica cannot be marked, and DRBD does not promote it either. */
@@ -148,15 +271,17 @@ public final class DrbdResource {
         var _ = metadataCommand(command);
     }
 
-    private String metadataCommand(String command) throws IOException {
-        return Programs.run("drbdmeta", "--force", minor, "v08", metadata.attach(), "flex-external", command);
+    private String metadataCommand(String... command) throws IOException {
+        Stream<String> target = Stream.of("--force", minor, "v08", metadata.attach(0), "flex-external");
+        return Programs.run(
+                "drbdmeta", Stream.concat(target, Stream.of(command)).toArray(String[]::new));
     }
 
     /** Extends the files. The metadata has a bit for each block of 4 KiB. */
     public void allocate(long sizeBytes) throws IOException {
         long bytes = Math.ceilDiv(sizeBytes, MEBIBYTE) * MEBIBYTE;
-        metadata.allocate((Math.ceilDiv(bytes / (8 * 4096), MEBIBYTE) + 2) * MEBIBYTE);
-        data.allocate(bytes);
+        metadata.extend((Math.ceilDiv(bytes / (8 * 4096), MEBIBYTE) + 2) * MEBIBYTE, false);
+        data.extend(bytes, isSparse());
     }
 
     /**
@@ -182,6 +307,10 @@ public final class DrbdResource {
                 "--ko-count=3",
                 "--cram-hmac-alg=sha256",
                 "--shared-secret=" + secret));
+        if (uniform || isSparse()) {
+            // DRBD refuses a peer with another setting.
+            arguments.add(COMPARISON_OPTION);
+        }
         if (discard) {
             arguments.add("--discard-my-data");
         }
@@ -237,62 +366,27 @@ public final class DrbdResource {
         setup(force ? new String[] {"primary", minor, "--force"} : new String[] {"primary", minor});
     }
 
-    /** The file is zeroed, so nothing needs initializing. With an inode for each block, the two run out together. */
-    public void format() throws IOException {
-        var _ = Programs.run(
-                "mkfs.ext4",
-                "-q",
-                "-m0",
-                "-b4096",
-                "-i4096",
-                "-Enodiscard,lazy_itable_init=1,lazy_journal_init=1",
-                "/dev/drbd" + minor);
-    }
-
-    public boolean isMounted() throws IOException {
-        return HostMounts.isMounted(mountPoint());
-    }
-
-    /** Returns whether the file system is mounted; if not, that continues in the background. */
-    public boolean mount() throws IOException {
-        if (awaitPending(Duration.ZERO) && !isMounted()) {
-            Files.createDirectories(mountPoint());
-            pending = Programs.start(
-                    "mount",
-                    "-t",
-                    "ext4",
-                    "-o",
-                    "noinit_itable",
-                    "/dev/drbd" + minor,
-                    mountPoint().toString());
+    /** For a connection from before an upgrade. DRBD passes the setting on to the peer. */
+    void enableComparisons() throws IOException {
+        if (!isSparse()) {
+            List<String> endpoints = Files.readAllLines(peerFile());
+            setup("net-options", endpoints.get(0), endpoints.get(1), COMPARISON_OPTION);
         }
-        return awaitPending(FILE_SYSTEM_WAIT) && isMounted();
     }
 
-    /** Returns whether no program is at work on the file system, and throws if the last one has failed. */
-    private boolean awaitPending(Duration timeout) throws IOException {
-        Process process = pending;
-        if (process != null && (!process.isAlive() || Programs.awaitExit(process, timeout))) {
-            pending = null;
-            var _ = Programs.result("a change to the file system", process);
-        }
-        return pending == null;
+    /** Starts to compare a part of both replicas. */
+    void compare(DataRange range) throws IOException {
+        setup("verify", minor, "--start=" + range.start() / 512, "--stop=" + range.end() / 512);
     }
 
     /** Makes the device and its mounted file system as large as both replicas allow. */
     public void growFileSystem() throws IOException {
         DrbdStatus status = status();
-        if (status == null || status.isSyncing() || !awaitPending(Duration.ZERO)) {
-            return;
-        }
-        if (deviceBytes() < data.sizeBytes()) {
+        if (status != null && !status.isSyncing() && !status.isComparing() && deviceBytes() < data.sizeBytes()) {
             // New blocks are zero in both files. A peer that is away grows before it connects.
             setup("resize", minor, status.isConnected() ? "--assume-clean" : "--assume-peer-has-space");
         }
-        if (deviceBytes() != fileSystemBytes) {
-            fileSystemBytes = deviceBytes();
-            pending = Programs.start("resize2fs", "/dev/drbd" + minor);
-        }
+        fileSystem.grow();
     }
 
     public long deviceBytes() {
@@ -319,34 +413,12 @@ public final class DrbdResource {
 
     /** Unmounts the file system, which no container may use, and makes the resource a secondary. */
     public void demote() throws IOException {
-        finishPending();
-        if (isMounted()) {
-            pending = Programs.start("umount", mountPoint().toString());
-            finishPending();
-            if (isMounted()) {
-                throw new IOException("failed to unmount " + mountPoint() + "; stop the programs that use it");
-            }
-        }
-        // This also detaches the copies of the mount in other mount namespaces.
-        Files.deleteIfExists(mountPoint());
+        fileSystem.unmount();
+        space.forgetPromises();
         DrbdStatus status = status();
         if (status != null && status.isPrimary()) {
             setup("secondary", minor);
         }
-    }
-
-    /** The caller checks the result, because aborted writes make the program fail. */
-    private void finishPending() throws IOException {
-        Process process = pending;
-        for (long waited = 0; process != null && !Programs.awaitExit(process, Duration.ofSeconds(1)); waited++) {
-            DrbdStatus status = status();
-            if (status != null && status.suspended()) {
-                abortWrites();
-            } else if (waited > UNMOUNT_WAIT.toSeconds()) {
-                throw new IOException("the file system in " + mountPoint() + " does not respond");
-            }
-        }
-        pending = null;
     }
 
     /** Takes a secondary down. A connected primary continues, and this replica becomes outdated. */
@@ -362,6 +434,7 @@ public final class DrbdResource {
         data.detach();
         metadata.detach();
         setMayWriteAlone(false);
+        jobs.deleteLogs();
         Files.deleteIfExists(peerFile());
         if (isSetUp()) {
             Files.delete(link());

@@ -87,7 +87,9 @@ public final class ReplicaData {
         long deadline = System.nanoTime() + GROWTH_WAIT.toNanos();
         demands.put(volume.getName(), bytes);
         try {
-            while (disk.getUsableSpace() < bytes + disk.getTotalSpace() / 10 && System.nanoTime() - deadline < 0) {
+            // Growth does not help with the space that is withheld because the host lacks it.
+            while (disk.getUnallocatedSpace() < bytes + Math.min(disk.getTotalSpace() / 10, 2L << 30)
+                    && System.nanoTime() - deadline < 0) {
                 Thread.sleep(GROWTH_POLL);
             }
         } catch (InterruptedException e) {
@@ -223,7 +225,10 @@ public final class ReplicaData {
     /** Makes a copy of a replica's file system, on the host's disk, the directory of a volume. */
     public void install(String name, Map<String, String> labels, Path copy) throws IOException {
         setAside(name);
-        Files.deleteIfExists(copy.resolve("lost+found"));
+        Path recovered = copy.resolve("lost+found");
+        if (Files.isDirectory(recovered) && VolumeStaging.isEmpty(recovered)) {
+            Files.delete(recovered);
+        }
         volumes.replaceLocal(name, labels, null, copy);
     }
 

@@ -21,11 +21,13 @@ final class DrbdStatusTest {
     @Test
     void eachDeviceHasItsOwnStateAndProgress() {
         assertThat(DrbdStatus.parse(TEXT, 1))
-                .isEqualTo(new DrbdStatus("WFConnection", "Primary", "Unknown", "UpToDate", "DUnknown", true, 0));
+                .isEqualTo(new DrbdStatus(
+                        "WFConnection", "Primary", "Unknown", "UpToDate", "DUnknown", true, 0, 140096L << 10));
         assertThat(DrbdStatus.parse(TEXT, 11))
-                .isEqualTo(new DrbdStatus("SyncTarget", "Secondary", "Primary", "Inconsistent", "UpToDate", false, 42));
+                .isEqualTo(new DrbdStatus(
+                        "SyncTarget", "Secondary", "Primary", "Inconsistent", "UpToDate", false, 42, 9000L << 10));
         assertThat(DrbdStatus.parse(TEXT, 12))
-                .isEqualTo(new DrbdStatus("StandAlone", "Secondary", "Unknown", "Diskless", "DUnknown", false, 0));
+                .isEqualTo(new DrbdStatus("StandAlone", "Secondary", "Unknown", "Diskless", "DUnknown", false, 0, 0));
         assertThat(DrbdStatus.parse(TEXT, 2)).isNull();
     }
 }

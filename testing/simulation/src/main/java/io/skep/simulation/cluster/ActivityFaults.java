@@ -40,7 +40,12 @@ final class ActivityFaults {
             case 5, 6 -> cutOff(host, turns);
             case 7, 8, 9 -> unlink(host, 1 + random.nextInt(6));
             case 10 -> isolate(host, turns);
-            case 11 -> cluster.loseLeader(1 + random.nextInt(8));
+            case 11 -> {
+                cluster.loseLeader(1 + random.nextInt(8));
+                if (volume != null && isStandby(host, volume) && turns % 2 == 0) {
+                    crowd(host, volume, turns);
+                }
+            }
             case 12 -> {
                 if (volume != null && isProtected(volume)) {
                     failDisk(host, volume, turns);
@@ -66,6 +71,14 @@ final class ActivityFaults {
                 && Stream.of(volume.getNodeId(), pair.getStandbyId())
                         .map(id -> cluster.host(id).replicas.find(pair.getId()))
                         .allMatch(replica -> replica != null && replica.isLinked() && replica.isUpToDate());
+    }
+
+    private void crowd(Host host, VolumeRecord volume, int turns) {
+        SimulatedReplica replica = host.replicas.find(Replicas.pair(volume).getId());
+        if (replica != null && replica.isUpToDate()) {
+            log(host, "lacks space for " + volume.getName(), turns);
+            replica.crowd(turns);
+        }
     }
 
     private void failDisk(Host host, VolumeRecord volume, int turns) {

@@ -46,6 +46,8 @@ final class HostReplicas {
     private final Set<String> confirmed = new HashSet<>();
     private final Map<String, Controlled> controllers = new TreeMap<>();
 
+    private int seedRequests;
+
     HostReplicas(
             StackDataHost host,
             SimulatedVolumes volumes,
@@ -112,7 +114,15 @@ final class HostReplicas {
         String name = operation.getVolumes(0).getName();
         return replicas.computeIfAbsent(
                 operation.getReplica().getPair().getId(),
-                id -> new SimulatedReplica(id, (replica, mounted) -> onMount(name, replica, mounted), meanwhile));
+                id -> new SimulatedReplica(
+                        id,
+                        operation.getReplica().getPair().getSparse() ? newSeedRequest() : 0,
+                        (replica, mounted) -> onMount(name, replica, mounted),
+                        meanwhile));
+    }
+
+    private long newSeedRequest() {
+        return ((long) host.id.hashCode() << 32) + ++seedRequests;
     }
 
     private void onMount(String name, SimulatedReplica replica, boolean mounted) {

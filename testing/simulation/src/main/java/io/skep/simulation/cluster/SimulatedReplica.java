@@ -4,6 +4,8 @@ import io.skep.agent.exec.ReplicaDevice;
 import io.skep.agent.exec.ReplicaDevice.Peer;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.SimulatedVolumes.Content;
+import io.skep.wire.ReplicaHealth;
+import io.skep.wire.ReplicaSeed;
 import java.io.IOException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +41,15 @@ final class SimulatedReplica implements ReplicaDevice, SimulatedVolumes.Copy {
     private @Nullable SimulatedReplica linked;
     private boolean syncTarget;
 
-    SimulatedReplica(String id, BiConsumer<SimulatedReplica, Boolean> onMount, Runnable meanwhile) {
+    /** 0 unless it is sparse. */
+    private final long seedRequest;
+
+    /** For how many more steps its host lacks space. */
+    private int crowdedSteps;
+
+    SimulatedReplica(String id, long seedRequest, BiConsumer<SimulatedReplica, Boolean> onMount, Runnable meanwhile) {
         this.id = id;
+        this.seedRequest = seedRequest;
         this.onMount = onMount;
         this.meanwhile = meanwhile;
     }
@@ -221,6 +230,11 @@ final class SimulatedReplica implements ReplicaDevice, SimulatedVolumes.Copy {
         }
     }
 
+    /** Leaves its host short of space for a while. */
+    void crowd(int steps) {
+        crowdedSteps = steps;
+    }
+
     void losePower() {
         loseLink();
         disk = Disk.DOWN;
@@ -254,7 +268,7 @@ final class SimulatedReplica implements ReplicaDevice, SimulatedVolumes.Copy {
     @Override
     public void attach(long sizeBytes, boolean create) throws IOException {
         meanwhile.run();
-        if (!created && !create) {
+        if (!created && (!create || seedRequest != 0)) {
             throw new IOException("its replica is missing");
         }
         created = true;
@@ -349,5 +363,61 @@ final class SimulatedReplica implements ReplicaDevice, SimulatedVolumes.Copy {
     @Override
     public void setPrimaryGeneration(long generation) {
         primaryGeneration = generation;
+    }
+
+    @Override
+    public long seedRequest() {
+        return created ? 0 : seedRequest;
+    }
+
+    @Override
+    public ReplicaSeed seed() {
+        meanwhile.run();
+        return ReplicaSeed.newBuilder().setGeneration(1).build();
+    }
+
+    @Override
+    public void create(ReplicaSeed seed) {
+        meanwhile.run();
+        if (created || seed.getRequest() != seedRequest || seed.getGeneration() == 0) {
+            throw new IllegalStateException("replica " + id + " got a seed that is not its own");
+        }
+        created = true;
+    }
+
+    @Override
+    public boolean hasRoom(long primaryBytes, boolean connected) {
+        meanwhile.run();
+        return crowdedSteps == 0;
+    }
+
+    @Override
+    public boolean isHostFull() {
+        return false;
+    }
+
+    @Override
+    public ReplicaHealth tend() {
+        crowdedSteps = Math.max(0, crowdedSteps - 1);
+        return ReplicaHealth.getDefaultInstance();
+    }
+
+    @Override
+    public void compareNow() {}
+
+    @Override
+    public boolean compare() {
+        return linked != null && isUpToDate() && linked.isUpToDate();
+    }
+
+    @Override
+    public boolean differsOutsideFiles() {
+        return false;
+    }
+
+    @Override
+    public Checked check(boolean repair) {
+        setMounted(false);
+        return new Checked(true, "the model has no damaged blocks");
     }
 }

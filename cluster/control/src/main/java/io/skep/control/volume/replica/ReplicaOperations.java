@@ -1,5 +1,6 @@
 package io.skep.control.volume.replica;
 
+import io.skep.control.model.Shutdowns;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
@@ -7,6 +8,7 @@ import io.skep.control.volume.move.Switchover;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaOrder;
 import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaPair;
@@ -34,16 +36,17 @@ public final class ReplicaOperations {
         if (Replicas.isConverting(volume) && !volume.getNodeId().isEmpty()) {
             Role role = pair.getState() == State.CONVERTING ? Role.CONVERT : Role.REVERT;
             VolumeOperation.Builder conversion =
-                    operation(volume, volume.getNodeId(), role, pair, Long.toString(pair.getEpoch())).toBuilder();
+                    operation(state, volume, volume.getNodeId(), role, pair, Long.toString(pair.getEpoch()))
+                            .toBuilder();
             // The claim is on the source of the copy.
             conversion.getVolumesBuilder(0).setReplicaId(role == Role.REVERT ? pair.getId() : "");
             operations.add(conversion.build());
         }
         if (Replicas.isReplicated(volume)) {
-            operations.add(operation(volume, volume.getNodeId(), Role.PRIMARY, pair, generation));
+            operations.add(operation(state, volume, volume.getNodeId(), Role.PRIMARY, pair, generation));
         }
         if (!pair.getStandbyId().isEmpty()) {
-            operations.add(operation(volume, pair.getStandbyId(), Role.STANDBY, pair, generation));
+            operations.add(operation(state, volume, pair.getStandbyId(), Role.STANDBY, pair, generation));
             pair.getImagesList().forEach(image -> operations.add(pull(state, volume, image)));
         }
         for (RetiredReplica replica : volume.getReplication().getRetiredList()) {
@@ -53,13 +56,14 @@ public final class ReplicaOperations {
                 case KEEP, REPLACED, UNRECOGNIZED -> Role.KEEP;
             };
             String epoch = Long.toString(replica.getPair().getEpoch());
-            operations.add(operation(volume, replica.getNodeId(), role, replica.getPair(), epoch));
+            operations.add(operation(state, volume, replica.getNodeId(), role, replica.getPair(), epoch));
         }
     }
 
     /** A node starts an operation only after the leader has confirmed its ID, so the ID names all that is dangerous. */
     private static VolumeOperation operation(
-            VolumeRecord volume, String nodeId, Role role, ReplicaPair pair, String attempt) {
+            ClusterState state, VolumeRecord volume, String nodeId, Role role, ReplicaPair pair, String attempt) {
+        String peerId = role == Role.STANDBY ? volume.getNodeId() : pair.getStandbyId();
         return VolumeOperation.newBuilder()
                 .setId(String.join("/", pair.getId(), role.name().toLowerCase(Locale.ROOT), nodeId, attempt))
                 .setNodeId(nodeId)
@@ -67,8 +71,10 @@ public final class ReplicaOperations {
                 .setReplica(ReplicaOrder.newBuilder()
                         .setRole(role)
                         .setPair(pair)
-                        .setPeerId(role == Role.STANDBY ? volume.getNodeId() : pair.getStandbyId())
-                        .setDemote(Switchover.awaitsDemotion(volume))
+                        .setPeerId(peerId)
+                        .setUniform(Replicas.isUniform(state, peerId))
+                        .setDemote(Switchover.awaitsDemotion(volume)
+                                || (role == Role.PRIMARY && Shutdowns.demotes(state, pair)))
                         .putAllLabels(volume.getLabelsMap()))
                 .build();
     }
@@ -114,22 +120,57 @@ public final class ReplicaOperations {
     private static boolean observe(
             Transaction transaction, Instant now, VolumeRecord before, Role role, VolumeReport report) {
         ReplicaReport seen = report.getReplica();
+        if (role == Role.PRIMARY
+                && seen.getEvent() == ReplicaReport.Event.ALONE
+                && Shutdowns.demotes(transaction.state(), Replicas.pair(before))) {
+            return false;
+        }
         VolumeRecord volume = Replicas.with(before, pair -> {
             if (role == Role.STANDBY) {
-                pair.setStandbyError(report.getError());
+                noteStandby(pair.setStandbyError(report.getError()), seen);
                 return;
             }
+            notePrimary(pair, seen);
             pair.setPrimaryError(report.getError()).setSizeBytes(Math.max(pair.getSizeBytes(), seen.getSizeBytes()));
             if (showsReturn(Replicas.pair(before), seen)) {
                 pair.clearPrimaryUnavailable();
             }
         });
+        if (role == Role.PRIMARY && seen.hasRepair()) {
+            volume = SupervisedRepair.reported(transaction.state(), volume, seen.getRepair(), now);
+        }
         VolumeRecord next = role == Role.PRIMARY ? fromPrimary(volume, seen, now) : fromStandby(volume, seen, now);
         VolumeRecord stored = next == null ? volume : next;
         if (!stored.equals(before)) {
             transaction.put(Kind.VOLUME, stored);
         }
         return next != null;
+    }
+
+    private static void noteStandby(ReplicaPair.Builder pair, ReplicaReport seen) {
+        if (seen.getHealth().getDiskBytes() > 0) {
+            pair.getStandbyHealthBuilder().setDiskBytes(seen.getHealth().getDiskBytes());
+        }
+        if (seen.hasSeed() && seen.getSeed().getRequest() != pair.getSeed().getRequest()) {
+            pair.getSeedBuilder().clear().setRequest(seen.getSeed().getRequest());
+        }
+    }
+
+    private static void notePrimary(ReplicaPair.Builder pair, ReplicaReport seen) {
+        ReplicaHealth health = seen.getHealth();
+        if (seen.hasHealth() && !health.equals(pair.getPrimaryHealth())) {
+            pair.setPrimaryHealth(health);
+        }
+        // A primary whose standby is under suspicion has forgotten its earlier comparisons.
+        if (pair.getStandbyHealth().getDamaged()
+                && health.hasComparedAt()
+                && health.getDifferingBytes() == 0
+                && !health.getDamaged()) {
+            pair.getStandbyHealthBuilder().clearDamaged();
+        }
+        if (seen.hasSeed() && seen.getSeed().getRequest() == pair.getSeed().getRequest()) {
+            pair.setSeed(seen.getSeed());
+        }
     }
 
     /** A request from before the primary gave the volume up must not end its failover. */

@@ -33,6 +33,7 @@ import io.skep.control.orchestrator.StartOrder;
 import io.skep.control.orchestrator.TaskReaper;
 import io.skep.control.orchestrator.TaskReplacer;
 import io.skep.control.orchestrator.Updater;
+import io.skep.control.protect.ProtectionLoop;
 import io.skep.control.rotation.OldVersionReaper;
 import io.skep.control.rotation.RotationSupervisor;
 import io.skep.control.scheduler.CompanionSupervisor;
@@ -200,8 +201,10 @@ final class LoopPhases {
      */
     private List<Loop> preparation() {
         return List.of(
+                ProtectionLoop.mounts(state),
                 new BackupMountPinner(state, ids),
                 pinner,
+                ProtectionLoop.methods(state, ids),
                 new ReplicaSupervisor(state, ids, NodeFit.RULES),
                 new VolumeEnforcer(state, new TaskReplacer(slots)),
                 new AliasUpdater(state),

@@ -3,14 +3,32 @@ package io.skep.apitypes.volume;
 import io.skep.apitypes.json.OmitEmpty;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The data that the mounts of stacks have used.
  *
  * @param mounts one entry per mount, source and node
+ * @param converted the directories that volumes have replaced
  */
-public record UsedData(List<Mount> mounts) {
+public record UsedData(List<Mount> mounts, @OmitEmpty List<Converted> converted) {
+    /**
+     * A directory whose binds become mounts of a volume.
+     *
+     * @param stack the stack's name
+     * @param hostPath the directory, which is no longer live
+     * @param projectDirectory if it was a relative bind, the project's directory
+     * @param volume the volume's name
+     * @param labels the labels of its mounts
+     */
+    public record Converted(
+            String stack,
+            String hostPath,
+            @OmitEmpty String projectDirectory,
+            String volume,
+            Map<String, String> labels) {}
+
     /**
      * A filter for the mounts.
      *

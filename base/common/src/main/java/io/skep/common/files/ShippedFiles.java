@@ -26,6 +26,7 @@ public final class ShippedFiles {
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
     private static final String STACK_LABEL = "com.docker.stack.namespace";
+    private static final int NAME_LENGTH_MAX = 64;
     private static final int HASH_BYTES = 4;
 
     private ShippedFiles() {}
@@ -50,6 +51,16 @@ public final class ShippedFiles {
                 .filter(path -> volume.endsWith(nameSuffix(path)))
                 .findFirst()
                 .orElse("");
+    }
+
+    /**
+     * Returns the name of a path's volume or config. Existing volumes are found by this name, so its format must never
+     * change. The hash distinguishes equal file names.
+     */
+    public static String objectName(String stack, String path) {
+        String suffix = nameSuffix(path);
+        String name = stack + "_" + path.substring(path.lastIndexOf('/') + 1).replaceAll("[^A-Za-z0-9_.-]", "-");
+        return name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX - suffix.length())) + suffix;
     }
 
     public static boolean isDigest(String text) {

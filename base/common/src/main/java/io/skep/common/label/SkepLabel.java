@@ -300,6 +300,22 @@ public enum SkepLabel {
             "mount targets, separated by commas",
             "treats these binds [like pinned volumes](../guides/storage.md#host-paths-as-volumes): backed up, copied by"
                     + " safe updates and moved by drains"),
+    PROTECT(
+            "io.skep.protect",
+            List.of(SERVICE),
+            USER,
+            7,
+            ADMIN,
+            "`true`, `false`, or `OPTION=VALUE`, separated by commas",
+            "[protects](../guides/protect.md#in-the-compose-file) its whole stack; deployments set it from `x-skep-protect`"),
+    PROTECT_MOUNTS(
+            "io.skep.protect.mounts",
+            List.of(SERVICE),
+            SKEP,
+            7,
+            ADMIN,
+            "mount targets, separated by commas",
+            "only in tasks: the mounts that are pinned because their stack is [protected](../guides/protect.md)"),
     FILES(
             "io.skep.files",
             List.of(LabelTarget.VOLUME),

@@ -41,8 +41,9 @@ import java.util.regex.Pattern;
  */
 public record DeployedComparison(List<String> differences, Map<String, String> images) {
     /** The fields of a spec that do not affect a container. */
-    private static final Pattern IRRELEVANT = Pattern.compile("Job|Tasks|UpdateStatus|RegistryAuth|Labels|Placement.*"
-            + "|Labels\\.io\\.skep\\.(depends-on|near|project|binds|volumes|backup|data|compose|proxy|update).*");
+    private static final Pattern IRRELEVANT = Pattern.compile(
+            "Job|Tasks|UpdateStatus|RegistryAuth|Labels|Placement.*"
+                    + "|Labels\\.io\\.skep\\.(depends-on|near|project|binds|volumes|backup|data|compose|protect|proxy|update).*");
 
     /**
      * Compares, and changes nothing.
@@ -97,6 +98,10 @@ public record DeployedComparison(List<String> differences, Map<String, String> i
                 .filter(shipment -> shipment.kind() == Shipment.Kind.WRITABLE)
                 .forEach(shipment ->
                         differences.add("the data of " + shipment.path() + " is in the volume " + shipment.volume()));
+        deployed.earlier()
+                .converted()
+                .forEach(path ->
+                        differences.add("the data of " + path.hostPath() + " is in the volume " + path.volume()));
         if (differences.isEmpty()) {
             Map<String, ServiceImage> pinned = new HashMap<>();
             for (StackModel.Service service : all.services()) {

@@ -92,24 +92,24 @@ public final class StackPlanner {
 
     private static DeployedStack.Earlier earlier(StackApi api, String stack, VolumePolicyStatus policy)
             throws IOException {
-        List<UsedData.Mount> mounts;
+        UsedData used;
         try {
-            mounts = api.call(StackDataRoutes.LIST.at().withQuery(new UsedData.Query(stack)))
-                    .mounts();
+            used = api.call(StackDataRoutes.LIST.at().withQuery(new UsedData.Query(stack)));
         } catch (ApiStatusException e) {
             if (!StackApi.isUnsupported(e)) {
                 throw e;
             }
-            mounts = List.of();
+            used = new UsedData(List.of(), List.of());
         }
         return new DeployedStack.Earlier(
                 policy.volumes().stream()
                         .filter(volume -> !volume.node().isEmpty())
                         .map(volume -> volume.name())
                         .collect(Collectors.toSet()),
-                mounts.stream()
+                used.mounts().stream()
                         .filter(mount -> mount.status() == UsedData.Status.CURRENT)
-                        .toList());
+                        .toList(),
+                used.converted());
     }
 
     private static Set<String> pinnedByPolicy(VolumePolicyStatus policy) {

@@ -143,7 +143,10 @@ public final class StackVolumes {
 
     private void readMemory() throws IOException {
         // An earlier release remembers no data.
-        for (UsedData.Mount mount : api.findOrEmpty(StackDataRoutes.LIST.at()).mounts()) {
+        UsedData used = api.findOrEmpty(StackDataRoutes.LIST.at());
+        used.converted()
+                .forEach(path -> otherUsers.put(path.volume(), "it has the data of the host path " + path.hostPath()));
+        for (UsedData.Mount mount : used.mounts()) {
             String source = mount.source();
             String stack = mount.stack();
             if (!stacks.contains(stack)) {

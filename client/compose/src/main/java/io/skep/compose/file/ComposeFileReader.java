@@ -125,7 +125,7 @@ final class ComposeFileReader {
             Member member = entry.getValue();
             String at = ComposeNode.join(path, name);
             ComposeKey child = key.accepted.get(name);
-            if (name.startsWith("x-")) {
+            if (name.startsWith("x-") && child == null) {
                 budget.spend(member.position(), 0);
             } else if (ignoredKeys.stream().anyMatch(ignored -> at.equals(ignored) || at.endsWith("." + ignored))) {
                 diagnostics.add(

@@ -25,6 +25,9 @@ public record ComposeProject(
         Map<String, String> variables,
         Set<UnsetVariable> unsetVariables,
         ProjectFiles files) {
+    /** The top-level key that protects the stack. Docker Compose ignores it. */
+    public static final String PROTECT = "x-skep-protect";
+
     public Map<String, ComposeNode> services() {
         return root.get("services").members();
     }
@@ -91,6 +94,9 @@ public record ComposeProject(
             if (all.get(section).isSet()) {
                 document.put(section, all.get(section).plain(text -> text.replace("$", "$$")));
             }
+        }
+        if (root.get(PROTECT).isPresent()) {
+            document.put(PROTECT, root.get(PROTECT).plain(text -> text.replace("$", "$$")));
         }
         return document;
     }

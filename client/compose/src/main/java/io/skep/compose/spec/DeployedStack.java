@@ -25,8 +25,13 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
      *
      * @param volumes the pinned volumes that a node has
      * @param mounts the data that the stack's mounts have last used
+     * @param converted its directories that volumes have replaced
      */
-    public record Earlier(Set<String> volumes, List<UsedData.Mount> mounts) {}
+    public record Earlier(Set<String> volumes, List<UsedData.Mount> mounts, List<UsedData.Converted> converted) {
+        public Earlier(Set<String> volumes, List<UsedData.Mount> mounts) {
+            this(volumes, mounts, List.of());
+        }
+    }
 
     public DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<String> pinnedVolumes) {
         this(specs, upgraded, pinnedVolumes, new Earlier(Set.of(), List.of()));

@@ -60,6 +60,7 @@ final class InPlaceMounts {
                 .services()
                 .forEach((key, service) -> service.get("volumes").items().stream()
                         .filter(mount -> mount.get("type").text().equals("bind")
+                                && ConvertedMount.of(scope, mount) == null
                                 && !service.get("deploy").get("mode").text().startsWith("global"))
                         .forEach(mount -> binds.add(new Bind(scope.serviceName(key), mount))));
         ProjectHome deployed = ProjectHome.of(scope.deployed());

@@ -115,6 +115,11 @@ final class MountConverter {
     }
 
     private void addBind(String key, ComposeNode mount, SpecFields spec, Mounts result) {
+        ConvertedMount converted = ConvertedMount.of(scope, mount);
+        if (converted != null) {
+            result.mounts().add(converted.convert(scope, mount, spec));
+            return;
+        }
         String onNode = inPlace.path(key, mount);
         if (onNode != null) {
             ComposeNode create = mount.get("bind").get("create_host_path");

@@ -8,7 +8,6 @@ import java.util.List;
 
 /** The sources of relative bind mounts, which are normalized and start with {@code .} or {@code ..}. */
 final class RelativeSources {
-    private static final int NAME_LENGTH_MAX = 64;
 
     private RelativeSources() {}
 
@@ -17,14 +16,8 @@ final class RelativeSources {
         return mount.get("type").text().equals("bind") && !source.isEmpty() && !ProjectPaths.isAbsolute(source);
     }
 
-    /**
-     * Existing volumes are found by this name, so its format must never change. The hash distinguishes equal file
-     * names.
-     */
     static String objectName(String stack, String path) {
-        String suffix = ShippedFiles.nameSuffix(path);
-        String name = stack + "_" + fileName(path).replaceAll("[^A-Za-z0-9_.-]", "-");
-        return name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX - suffix.length())) + suffix;
+        return ShippedFiles.objectName(stack, path);
     }
 
     static String fileName(String path) {

@@ -78,6 +78,7 @@ final class ShippedMounts {
                     sources.add(source(mount));
                     if (!mount.get("read_only").flag()
                             && inPlace.path(key, mount) == null
+                            && ConvertedMount.of(scope, mount) == null
                             && keptForm(key, mount) == null
                             && !copiesPerTask(key, mount)) {
                         written.putIfAbsent(source(mount), mount.get("source"));

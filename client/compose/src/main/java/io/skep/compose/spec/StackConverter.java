@@ -56,6 +56,8 @@ public final class StackConverter {
             }
             services.add(service);
         }
+        boolean onlyJobs = services.stream().allMatch(ProtectionLabel::isJob);
+        services.replaceAll(service -> ProtectionLabel.addTo(project, service, onlyJobs));
         inPlace.report(mounts.shipments());
         StackModel model = new StackModel(
                 project.name(),

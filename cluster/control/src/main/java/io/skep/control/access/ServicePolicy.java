@@ -3,11 +3,14 @@ package io.skep.control.access;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.skep.common.Capabilities;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.ObjectLabels;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.proxy.RouteTable;
+import io.skep.control.volume.ProtectedMounts;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -201,6 +204,23 @@ final class ServicePolicy {
                 networkModes.denial(task));
     }
 
+    /** An operator may deploy a file whose protection an administrator has deployed before. */
+    private Annotations withoutAcceptedProtection(Annotations service) {
+        String key = SkepLabel.PROTECT.key();
+        String value = service.getLabelsMap().get(key);
+        Service current = state.services().byName(service.getName());
+        return value != null
+                        && (value.equals(ProtectedMounts.choice(state, StackUpdates.stackOf(service))
+                                        .getLabel())
+                                || (current != null
+                                        && value.equals(current.getSpec()
+                                                .getAnnotations()
+                                                .getLabelsMap()
+                                                .get(key))))
+                ? service.toBuilder().removeLabels(key).build()
+                : service;
+    }
+
     private @Nullable String denial(TaskSpec spec, Annotations service) {
         ContainerSpec container = spec.getContainer();
         return first(
@@ -208,7 +228,7 @@ final class ServicePolicy {
                 unknown(container, CONTAINER_FIELDS),
                 LabelPolicy.denial(ObjectLabels.of(
                         ServiceSpec.newBuilder()
-                                .setAnnotations(service)
+                                .setAnnotations(withoutAcceptedProtection(service))
                                 .setTask(spec)
                                 .build(),
                         null)),

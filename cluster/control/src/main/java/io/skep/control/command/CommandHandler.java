@@ -10,6 +10,7 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.ObjectLabels;
 import io.skep.control.oneoff.OneOffCommands;
+import io.skep.control.protect.ProtectionCommands;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.rotation.RotationCommands;
 import io.skep.control.scheduler.NodeFit;
@@ -47,6 +48,7 @@ public final class CommandHandler {
     private final AccessCommands access = new AccessCommands();
     private final RegistryCommands registry = new RegistryCommands();
     private final VolumeCommands volumes;
+    private final ProtectionCommands protections;
     private final MoveCommands moves;
     private final ActivityLeases leases;
     private final BackupCommands backups;
@@ -66,6 +68,7 @@ public final class CommandHandler {
         rotations = new RotationCommands(ids);
         certificates = new CertificateCommands(ids);
         volumes = new VolumeCommands(ids);
+        protections = new ProtectionCommands(ids);
         leases = new ActivityLeases(ids);
         backups = new BackupCommands(ids);
         stackUpdates = new StackUpdateCommands(ids, this::handleForUpdate);
@@ -146,7 +149,10 @@ public final class CommandHandler {
             case INIT_CLUSTER -> cluster.init(transaction, command.getInitCluster());
             case UPDATE_ACCESS -> access.update(transaction, command);
             case UPDATE_REGISTRY -> registry.update(transaction, command.getUpdateRegistry());
-            case UPDATE_VOLUME -> volumes.update(transaction, now, command.getUpdateVolume(), command.getActivityId());
+            case UPDATE_VOLUME -> {
+                ProtectionCommands.followCommand(transaction, command.getUpdateVolume());
+                yield volumes.update(transaction, now, command.getUpdateVolume(), command.getActivityId());
+            }
             case UPDATE_BACKUPS -> backups.update(transaction, now, command.getUpdateBackups());
             case CHANGE_ACTIVITY -> leases.handle(transaction, now, command.getChangeActivity());
             case MOVE_VOLUME -> moves.handle(transaction, now, command.getMoveVolume());
@@ -165,7 +171,8 @@ public final class CommandHandler {
             case CHANGE_STACK_UPDATE -> stackUpdates.execute(transaction, now, command);
             case UPDATE_IMAGE_WATCHES -> ImageWatchCommands.execute(transaction, now, command, stackUpdates);
             case UPDATE_FOLLOWED_STACKS -> FollowedStackCommands.execute(transaction, now, command);
-            case CHANGE_STACK_PROTECTION, KIND_NOT_SET ->
+            case CHANGE_STACK_PROTECTION -> protections.execute(transaction, command);
+            case KIND_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,
                         "the leader does not support this command; run the same Skep version on all managers");

@@ -164,6 +164,10 @@ public final class FeatureGate {
                 command.getChangeOneOffTask().getCreate().hasVariant()
                         ? new Feature("running a command with another spec", FeatureLevel.DATA_ACTIVITIES)
                         : new Feature("skep run", FeatureLevel.OBSERVED_APPS);
+            case CHANGE_STACK_PROTECTION ->
+                command.getChangeStackProtection().hasDisable()
+                        ? null
+                        : new Feature("protecting a stack", FeatureLevel.DATA_ACTIVITIES);
             case CHANGE_ACTIVITY ->
                 command.getChangeActivity().hasBegin()
                         ? new Feature("registering an operation on data", FeatureLevel.DATA_ACTIVITIES)
@@ -211,7 +215,6 @@ public final class FeatureGate {
                     CHANGE_MANAGER,
                     COMPLETE_CERTIFICATE,
                     INIT_CLUSTER,
-                    CHANGE_STACK_PROTECTION,
                     KIND_NOT_SET -> null;
         };
         return feature != null && feature.level() > FeatureLevel.inUse(state) ? feature : null;
@@ -320,6 +323,8 @@ public final class FeatureGate {
     private static @Nullable Feature of(UpdateVolume change) {
         if (change.hasReplicate()) {
             return REPLICATION;
+        } else if (change.getPeriodic().hasEnable()) {
+            return new Feature("a periodic copy", FeatureLevel.DATA_ACTIVITIES);
         } else if (change.hasRename()) {
             return new Feature("renaming a volume", FeatureLevel.OBSERVED_APPS);
         }

@@ -8,6 +8,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.ComposeBehaviour;
+import io.skep.control.model.ConvertedBinds;
 import io.skep.control.model.ExpectedPorts;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.IdSource;
@@ -17,6 +18,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;
+import io.skep.control.protect.ProtectionCommands;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.rotation.VersionRules;
 import io.skep.control.update.UpdateMode;
@@ -79,6 +81,7 @@ final class ServiceCommands {
                     .setLastExecution(ProtoTimes.timestamp(now)));
         }
         ComposeProjectRule.check(state, service.build());
+        ProtectionCommands.followLabel(transaction, ServiceSpec.getDefaultInstance(), spec);
         return CommandResults.of(transaction.put(Kind.SERVICE, withLabelsApplied(state, null, service.build())));
     }
 
@@ -106,6 +109,7 @@ final class ServiceCommands {
             }
         } else {
             updated = updated(state, service, now, request);
+            ProtectionCommands.followLabel(transaction, service.getSpec(), updated.getSpec());
         }
         TaskLimit.check(state, service.getSpec(), updated.getSpec());
         updated = ImageVolumeTargets.remembered(state, service, withLabelsApplied(state, service, updated));
@@ -192,7 +196,7 @@ final class ServiceCommands {
 
     private static ServiceSpec checked(ClusterState state, String serviceId, ServiceSpec given) {
         Service current = state.services().get(serviceId);
-        ServiceSpec spec = ProjectBinds.keep(state, withDefaults(given), current);
+        ServiceSpec spec = ProjectBinds.keep(state, ConvertedBinds.follow(state, withDefaults(given)), current);
         ServiceValidation.check(spec);
         VolumeLabels.check(spec);
         BackupLabels.check(spec);

@@ -52,7 +52,7 @@ record HostPathMount(String service, String path, Mount mount, boolean single, S
             if (MountData.of(mount) instanceof MountData.HostPath host
                     && host.belongsToApplication()
                     && !host.isDisposable(service.getAnnotations())
-                    && !providesMounts(mount)) {
+                    && !host.providesMounts()) {
                 found.add(new HostPathMount(
                         service.getAnnotations().getName(),
                         host.path(),
@@ -74,12 +74,6 @@ record HostPathMount(String service, String path, Mount mount, boolean single, S
                 && !MountLabels.locatesBinds(service.getSpec().getAnnotations().getLabelsMap())
                 && StackUpdates.history(state, StackUpdates.stackOf(service)).stream()
                         .allMatch(StackUpdates::isDirect);
-    }
-
-    /** Such a task, as rclone's, would wait for the file system that it mounts itself. */
-    private static boolean providesMounts(Mount mount) {
-        Propagation propagation = mount.getBindOptions().getPropagation();
-        return propagation == Propagation.SHARED || propagation == Propagation.RSHARED;
     }
 
     /** Returns whether the task sees the file systems that are mounted below the path later. */

@@ -16,6 +16,7 @@ import io.skep.control.orchestrator.RestartSupervisor;
 import io.skep.control.orchestrator.SlotKey;
 import io.skep.control.orchestrator.Slots;
 import io.skep.control.scheduler.Scheduler;
+import io.skep.control.volume.ProtectedMounts;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -302,7 +303,7 @@ public final class Explainer {
     private Task sample(Service service) {
         Task.Builder task = Task.newBuilder()
                 .setServiceId(service.getId())
-                .setServiceAnnotations(service.getSpec().getAnnotations())
+                .setServiceAnnotations(ProtectedMounts.annotations(service))
                 .setSpec(service.getSpec().getTask())
                 .setEndpoint(service.getEndpoint());
         for (Task known : state.tasksOfService(service.getId())) {

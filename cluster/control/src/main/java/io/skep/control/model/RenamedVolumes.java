@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
 public final class RenamedVolumes {
     private RenamedVolumes() {}
 
-    /** Returns a spec whose named volumes have followed their renames within its stack. */
+    /**
+     * Returns a spec whose named volumes have followed their renames within its stack, and its binds their conversions.
+     */
     public static ServiceSpec follow(ClusterState state, ServiceSpec spec) {
-        return follow(state, spec, _ -> true);
+        return follow(state, ConvertedBinds.follow(state, spec), _ -> true);
     }
 
     /** Like {@link #follow(ClusterState, ServiceSpec)}, but only for some old names. */

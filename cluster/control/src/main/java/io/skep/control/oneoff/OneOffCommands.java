@@ -15,6 +15,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
+import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
@@ -123,7 +124,7 @@ public final class OneOffCommands {
                         .addAllData(run.data())
                         .addAllConsoleSize(request.getConsoleSizeList()))
                 .setAnnotations(Annotations.newBuilder().setName(DisplayFormat.serviceName(service) + ".run." + id))
-                .setServiceAnnotations(service.getSpec().getAnnotations())
+                .setServiceAnnotations(ProtectedMounts.annotations(service))
                 .setSpec(OneOffSpec.of(service.getSpec(), request))
                 .setSlot(replica != null ? replica.getSlot() : service.getSpec().hasReplicated() ? 1 : 0)
                 // The output may be a dump of any size, or a password.

@@ -4,6 +4,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskAnnotations;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -137,7 +138,7 @@ public final class Slots implements Loop {
                 .setServiceId(service.getId())
                 .setSlot(key.slot())
                 .setNodeId(nodeId)
-                .setServiceAnnotations(service.getSpec().getAnnotations())
+                .setServiceAnnotations(TaskAnnotations.of(service))
                 .setDesiredState(desired)
                 .setStatus(TaskStatus.newBuilder()
                         .setState(TaskState.NEW)

@@ -2,6 +2,7 @@ package io.skep.control.scheduler;
 
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -114,7 +115,7 @@ public final class TrialPlacement {
                         .setId(task.getId() + ".next")
                         .setSpec(service.getSpec().getTask())
                         .setSpecVersion(service.getSpecVersion())
-                        .setServiceAnnotations(service.getSpec().getAnnotations())
+                        .setServiceAnnotations(ProtectedMounts.annotations(service))
                         .setStatus(TaskStatus.newBuilder().setState(TaskState.PENDING))
                         .clearNodeId()
                         .clearHeld()

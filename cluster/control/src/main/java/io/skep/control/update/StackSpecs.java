@@ -274,6 +274,7 @@ final class StackSpecs {
                         .setRepeats(previous.getRepeats())
                         .setStopped(previous.getStopped())
                         .setDown(previous.getDown())
+                        .addAllProtectedMounts(previous.getProtectedMountsList())
                 : current.toBuilder();
         service.setSpec(previous.getSpec())
                 .setSpecVersion(Version.newBuilder().setIndex(state.version()))

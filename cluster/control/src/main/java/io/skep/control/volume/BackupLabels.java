@@ -105,7 +105,8 @@ public final class BackupLabels {
     /** Whether scheduled backups include a volume: it has data, and no label excludes it. */
     public boolean isScheduled(VolumeRecord volume) {
         return (volume.getData() != VolumeRecord.Data.NEW || volume.getAmbiguous())
-                && !mode(volume).equals("off");
+                && !mode(volume).equals("off")
+                && !volume.getProtection().getWithoutBackup();
     }
 
     /** Returns the mount targets that a service's label declares disposable. */

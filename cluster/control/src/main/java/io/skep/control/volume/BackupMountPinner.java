@@ -27,14 +27,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the labels {@link SkepLabel#BACKUP_MOUNTS} and {@link SkepLabel#DATA_MOUNTS}: copies them to a service's
- * tasks, so that they restart none, and creates and removes the records of binds.
+ * Applies the labels {@link SkepLabel#BACKUP_MOUNTS} and {@link SkepLabel#DATA_MOUNTS}, and {@link ProtectedMounts}:
+ * copies them to a service's tasks, so that they restart none, and creates and removes the records of binds.
  *
  * <p>A bind gets its record once a task has started with it, which shows the node that has the data, and only while all
  * tasks are on that node. It ignores the transaction's budget, because {@link VolumePinner} must not get ahead of it.
  */
 public final class BackupMountPinner implements Loop {
-    private static final List<String> LABELS = List.of(SkepLabel.BACKUP_MOUNTS.key(), SkepLabel.DATA_MOUNTS.key());
+    private static final List<String> LABELS =
+            List.of(SkepLabel.BACKUP_MOUNTS.key(), SkepLabel.DATA_MOUNTS.key(), SkepLabel.PROTECT_MOUNTS.key());
 
     private final IdSource ids;
     private final Set<String> relabelledServices = new TreeSet<>();
@@ -50,14 +51,15 @@ public final class BackupMountPinner implements Loop {
     }
 
     private static List<NamedMount> binds(Service service) {
-        return isLabelled(service.getSpec().getAnnotations())
+        return isLabelled(ProtectedMounts.annotations(service))
                 ? NamedMount.of(service, 1).stream().filter(NamedMount::isBind).toList()
                 : List.of();
     }
 
     static boolean isLabelled(Annotations service) {
         return service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())
-                || service.containsLabels(SkepLabel.DATA_MOUNTS.key());
+                || service.containsLabels(SkepLabel.DATA_MOUNTS.key())
+                || service.containsLabels(SkepLabel.PROTECT_MOUNTS.key());
     }
 
     private static Map<String, String> labels(Annotations service) {
@@ -70,8 +72,7 @@ public final class BackupMountPinner implements Loop {
     @Override
     public void observe(Event<?> event, ClusterState state) {
         if (event.before() instanceof Service before && event.after() instanceof Service after) {
-            if (!labels(before.getSpec().getAnnotations())
-                    .equals(labels(after.getSpec().getAnnotations()))) {
+            if (!labels(ProtectedMounts.annotations(before)).equals(labels(ProtectedMounts.annotations(after)))) {
                 relabelledServices.add(after.getId());
                 servicesToCheck.add(after.getId());
             }
@@ -104,9 +105,15 @@ public final class BackupMountPinner implements Loop {
         relocated.forEach(before -> HostPathMoves.follow(transaction, now, before));
         relocated.clear();
         for (String name : List.copyOf(unlistedBinds)) {
-            if (!Activities.needRecord(transaction.state(), name)) {
+            VolumeRecord volume = transaction.state().volumes().get(name);
+            if (volume != null
+                    && volume.hasPeriodicWish()
+                    && !volume.getHostPath().isEmpty()) {
+                // The record goes once the standby has deleted its copy.
+                transaction.put(
+                        Kind.VOLUME, volume.toBuilder().clearPeriodicWish().build());
+            } else if (!Activities.needRecord(transaction.state(), name)) {
                 unlistedBinds.remove(name);
-                VolumeRecord volume = transaction.state().volumes().get(name);
                 if (volume != null && !volume.getHostPath().isEmpty()) {
                     transaction.remove(Kind.VOLUME, name);
                 }
@@ -127,7 +134,7 @@ public final class BackupMountPinner implements Loop {
 
     /** Includes the terminated tasks, of which the latest may have a slot's anonymous volume. */
     private static void relabel(Transaction transaction, Service service) {
-        Map<String, String> labels = labels(service.getSpec().getAnnotations());
+        Map<String, String> labels = labels(ProtectedMounts.annotations(service));
         for (Task task : List.copyOf(transaction.state().tasksOfService(service.getId()))) {
             if (!labels(task.getServiceAnnotations()).equals(labels)) {
                 Task.Builder changed = task.toBuilder();
@@ -152,8 +159,9 @@ public final class BackupMountPinner implements Loop {
     public static @Nullable Node holder(ClusterState state, Service service, NamedMount bind) {
         List<Task> tasks = tasks(state, service, bind);
         boolean stopped = tasks.isEmpty()
-                && ManagedBinds.lists(
-                        service.getSpec().getAnnotations(), bind.mount().getTarget());
+                && (ManagedBinds.lists(
+                                service.getSpec().getAnnotations(), bind.mount().getTarget())
+                        || ProtectedMounts.lists(service, bind.mount().getTarget()));
         List<String> nodeIds = stopped
                 ? HostPathMoves.lastNodes(state, service, bind.hostPath())
                 : tasks.stream().map(Task::getNodeId).distinct().toList();

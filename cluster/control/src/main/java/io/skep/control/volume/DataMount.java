@@ -68,7 +68,7 @@ public record DataMount(
                 Task.newBuilder()
                         .setSpec(service.getSpec().getTask())
                         .setServiceId(service.getId())
-                        .setServiceAnnotations(service.getSpec().getAnnotations())
+                        .setServiceAnnotations(ProtectedMounts.annotations(service))
                         .setSlot(TaskStates.isGlobal(service) ? 0 : Math.max(slot, 1))
                         .build(),
                 service.getSpec(),

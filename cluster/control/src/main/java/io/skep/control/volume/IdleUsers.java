@@ -38,7 +38,7 @@ public final class IdleUsers {
         return Task.newBuilder()
                 .setId(service.getId() + "." + slot)
                 .setServiceId(service.getId())
-                .setServiceAnnotations(service.getSpec().getAnnotations())
+                .setServiceAnnotations(ProtectedMounts.annotations(service))
                 .setSlot(slot)
                 .setSpec(service.getSpec().getTask())
                 .setEndpoint(service.getEndpoint())

@@ -41,7 +41,9 @@ public sealed interface MountData {
     /** Returns the mounts of a service's spec, and then the volumes of its image, also if it has no task. */
     static List<MountData> of(ClusterState state, Service service) {
         return of(
-                service.getSpec().getTask(), service.getSpec().getAnnotations(), ImageVolumeTargets.of(state, service));
+                service.getSpec().getTask(),
+                ProtectedMounts.annotations(service),
+                ImageVolumeTargets.of(state, service));
     }
 
     /** Returns the mounts of a task, and then the volumes of its image. */
@@ -270,7 +272,16 @@ public sealed interface MountData {
         /** Returns whether a service's labels ask for a volume record for this path. */
         public boolean isRequested(Annotations service) {
             return (isDataBind() && BackupMounts.lists(service, target()))
-                    || (isBind() && ManagedBinds.lists(service, target()));
+                    || (isBind() && ManagedBinds.lists(service, target()))
+                    || (isBind() && isFixed() && ProtectedMounts.lists(service, target()));
+        }
+
+        /** Returns whether the task may mount a file system there itself, as rclone does. */
+        public boolean providesMounts() {
+            return switch (mount.getBindOptions().getPropagation()) {
+                case SHARED, RSHARED -> true;
+                default -> false;
+            };
         }
 
         /** Returns whether a stack remembers which node has this data. */

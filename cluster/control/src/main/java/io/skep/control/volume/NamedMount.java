@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A mount of a local named volume whose name is the same on every node and for every task of a slot. Only these can be
  * pinned. The anonymous volumes of a slot count too, with the names that {@link AnonymousVolumes} gives them, and so do
- * the binds and image volumes that {@link BackupMounts} and {@link ManagedBinds} list.
+ * the binds and image volumes that {@link BackupMounts}, {@link ManagedBinds} and {@link ProtectedMounts} list.
  *
  * @param name the volume's name, with its templates expanded
  * @param perSlot whether each slot has its own volume
@@ -40,8 +40,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     /** Returns the mounts that a service's current spec gives a slot. */
     public static List<NamedMount> of(Service service, long slot) {
-        return of(
-                service.getSpec().getTask(), service.getId(), service.getSpec().getAnnotations(), slot);
+        return of(service.getSpec().getTask(), service.getId(), ProtectedMounts.annotations(service), slot);
     }
 
     private static List<NamedMount> of(TaskSpec spec, String serviceId, Annotations service, long slot) {
@@ -63,7 +62,9 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
                 found.add(named);
             }
         }
-        if (slot != 0 && BackupMountPinner.isLabelled(service)) {
+        // Slot 0 is also the first of a job, whose binds only protection lists.
+        if ((slot != 0 || service.containsLabels(SkepLabel.PROTECT_MOUNTS.key()))
+                && BackupMountPinner.isLabelled(service)) {
             BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
             spec.getContainer().getMountsList().stream()
                     .filter(mount ->
@@ -84,7 +85,8 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     static boolean mayHaveAny(Service service) {
-        return mayHaveAny(service.getSpec().getTask(), service.getSpec().getAnnotations());
+        return service.getProtectedMountsCount() > 0
+                || mayHaveAny(service.getSpec().getTask(), service.getSpec().getAnnotations());
     }
 
     private static boolean mayHaveAny(TaskSpec spec, Annotations service) {
@@ -168,7 +170,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
     }
 
     /** Returns whether several tasks of a service write to this volume at the same time. */
-    boolean hasSeveralWriters(ServiceSpec spec) {
+    public boolean hasSeveralWriters(ServiceSpec spec) {
         return isWriter()
                 && switch (spec.getModeCase()) {
                     case REPLICATED -> !perSlot && spec.getReplicated().getReplicas() > 1;

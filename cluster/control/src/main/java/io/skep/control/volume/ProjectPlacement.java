@@ -8,6 +8,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -40,7 +41,12 @@ public final class ProjectPlacement {
         this.state = state;
         this.task = task;
         this.service = service;
+        // A cache must not keep a protected app from failing over.
+        boolean mayLeaveCaches = ProtectedMounts.isProtected(state, StackUpdates.stackOf(service));
         this.paths = ProjectBinds.of(task.getSpec(), service).stream()
+                .filter(mount -> !(mayLeaveCaches
+                        && mount.getBindOptions().getCreatemountpoint()
+                        && MountData.of(mount).isDisposable(service)))
                 .map(mount -> MountLabels.normalized(mount.getSource()))
                 .toList();
     }
@@ -114,6 +120,7 @@ public final class ProjectPlacement {
      */
     public NodeSelection prefer(List<String> candidateIds) {
         boolean ties = !VolumePlacement.of(state, task).volumes().isEmpty()
+                || (paths.isEmpty() && service.containsLabels(SkepLabel.PROJECT_MOUNTS.key()))
                 || NetworkModes.sharesNamespace(state, task)
                 || service.containsLabels(SkepLabel.BINDS_CREATE.key());
         String nodeId = ties ? nodeId() : "";

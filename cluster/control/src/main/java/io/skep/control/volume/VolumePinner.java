@@ -127,7 +127,10 @@ public final class VolumePinner implements Loop {
     }
 
     private void observeService(@Nullable Service before, @Nullable Service after) {
-        if (before != null && after != null && before.getSpec().equals(after.getSpec())) {
+        if (before != null
+                && after != null
+                && before.getSpec().equals(after.getSpec())
+                && before.getProtectedMountsList().equals(after.getProtectedMountsList())) {
             if (before.getDown() && !after.getDown()) {
                 turn.serviceChanged(after.getId());
             }
@@ -150,7 +153,8 @@ public final class VolumePinner implements Loop {
         }
         boolean byPolicy = VolumeRecords.settings(state).getPolicy() == VolumeSettings.Policy.PINNED;
         boolean kept = MountLabels.keepsVolumes(task.getServiceAnnotations().getLabelsMap())
-                || task.getServiceAnnotations().containsLabels(SkepLabel.BACKUP_MOUNTS.key());
+                || task.getServiceAnnotations().containsLabels(SkepLabel.BACKUP_MOUNTS.key())
+                || task.getServiceAnnotations().containsLabels(SkepLabel.PROTECT_MOUNTS.key());
         return NamedMount.of(task).stream()
                 .anyMatch(mount -> mount.perSlot()
                         && (NamedMount.asksForRecord(mount.mount())
@@ -325,7 +329,11 @@ public final class VolumePinner implements Loop {
         ServiceSpec spec = service.getSpec();
         boolean byPolicy =
                 VolumeRecords.settings(state).getPolicy() == VolumeSettings.Policy.PINNED && mount.followsPolicy(spec);
-        if (!byPolicy && !mount.isKeptBy(spec)) {
+        // Only a survey tells whether an external volume has a driver.
+        boolean byProtection = !mount.isBind()
+                && ProtectedMounts.lists(service, mount.mount().getTarget())
+                && (labels(mount).containsKey(STACK_LABEL) || !copies(mount).isEmpty());
+        if (!byPolicy && !byProtection && !mount.isKeptBy(spec)) {
             return false;
         }
         boolean oneWriter = !turn.uses.anyUser(
@@ -337,7 +345,7 @@ public final class VolumePinner implements Loop {
             return true;
         }
         // The label must restart nothing, so it leaves a volume alone that is in use on several nodes.
-        return (mount.isCommonIn(spec) || (oneWriter && mount.isKeptBy(spec)))
+        return (mount.isCommonIn(spec) || (oneWriter && (byProtection || mount.isKeptBy(spec))))
                 && !turn.uses.anyUser(state, service, mount, use -> TaskStates.isGlobal(use.service()))
                 && turn.uses.tasks(state, index.users(service, mount), mount).stream()
                                 .filter(task -> !TaskStates.isTerminal(task))

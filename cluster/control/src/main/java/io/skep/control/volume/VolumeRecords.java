@@ -200,6 +200,7 @@ public final class VolumeRecords {
         ServiceSlots.of(state, service).forEach(slot -> all.addAll(NamedMount.of(service, slot)));
         all.removeIf(mount -> mount.isAnonymous()
                 && !mount.isKeptBy(service.getSpec())
+                && !ProtectedMounts.lists(service, mount.mount().getTarget())
                 && state.volumes().get(mount.name()) == null);
         return List.copyOf(all);
     }

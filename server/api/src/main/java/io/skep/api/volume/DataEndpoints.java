@@ -14,11 +14,13 @@ import io.skep.common.Times;
 import io.skep.common.files.ShippedFiles;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
+import io.skep.control.model.ConvertedBinds;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
+import io.skep.wire.ConvertedPath;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.UpdateVolume;
@@ -53,7 +55,19 @@ final class DataEndpoints {
                     .filter(use -> stack.isEmpty() || use.getStack().equals(stack))
                     .forEach(use -> mounts.add(describe(state, data, use)));
         }
-        return new UsedData(mounts);
+        List<UsedData.Converted> converted = new ArrayList<>();
+        for (VolumeRecord volume : ConvertedBinds.all(state)) {
+            ConvertedPath path = volume.getProtection().getConverted();
+            if (stack.isEmpty() || path.getStack().equals(stack)) {
+                converted.add(new UsedData.Converted(
+                        path.getStack(),
+                        path.getHostPath(),
+                        path.getProjectDirectory(),
+                        volume.getName(),
+                        ConvertedBinds.labels(path)));
+            }
+        }
+        return new UsedData(mounts, converted);
     }
 
     private static UsedData.Mount describe(ClusterState state, DataRecord data, DataUse use) {

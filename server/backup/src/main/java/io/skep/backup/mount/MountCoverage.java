@@ -11,6 +11,7 @@ import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.ServiceSlots;
 import io.skep.control.volume.UnpinnedBackups;
 import io.skep.control.volume.VolumeRecords;
@@ -118,6 +119,7 @@ public final class MountCoverage {
                     .filter(each -> state.volumes().get(each.name()) != null)
                     .forEach(named::add);
         }
+        named.removeIf(each -> ProtectedMounts.isOnlyProtected(service, each));
         for (MountData data : MountData.of(state, service)) {
             List<NamedMount> volumes = named.stream()
                     .filter(each -> each.mount().equals(data.mount()))

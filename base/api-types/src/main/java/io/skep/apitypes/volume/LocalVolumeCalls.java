@@ -47,6 +47,12 @@ public final class LocalVolumeCalls {
             .returnsBytes("application/octet-stream")
             .withStatus(101, 200);
 
+    /** Copies a directory that may be in use, for {@link #COMMIT_IMPORT}. Needs feature level 7. */
+    public static final ApiRoute<None, ImportPass, ImportedVolume.Receipt> STAGE_IMPORT = ApiRoute.of(
+                    "POST", "/skep/local-volumes/{name}/import/passes")
+            .takes(ImportPass.class)
+            .returns(ImportedVolume.Receipt.class);
+
     /** Installs the data of an import, and returns the name of the volume that keeps the former data. */
     public static final ApiRoute<ImportedVolume.Receipt, None, None> COMMIT_IMPORT = ApiRoute.of(
                     "POST", "/skep/local-volumes/{name}/import/commit")
@@ -96,6 +102,14 @@ public final class LocalVolumeCalls {
             .returnsBytes("text/plain");
 
     private LocalVolumeCalls() {}
+
+    /**
+     * One pass over a directory.
+     *
+     * @param path the directory
+     * @param last whether its writers have stopped. Only such a pass returns a token
+     */
+    public record ImportPass(String path, boolean last) {}
 
     /**
      * The source and the target of a host path's export.

@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * @param size the least size of the replicas in bytes, if there are any
  * @param port their TCP port
  * @param encrypted whether their traffic uses IPsec
- * @param inSyncUntil when an outdated standby last had every write
+ * @param inSyncUntil when an outdated standby last had every write, or the time of a periodic copy
+ * @param method how the standby gets the data
+ * @param periodic present with periodic copies, and while files of a failover are kept
  */
 public record ReplicationDetails(
         boolean wanted,
@@ -35,7 +37,21 @@ public record ReplicationDetails(
         @Nullable Long size,
         @Nullable Integer port,
         @Nullable Boolean encrypted,
-        @Nullable Instant inSyncUntil) {
+        @Nullable Instant inSyncUntil,
+        Method method,
+        @Nullable PeriodicDetails periodic) {
+    /** How a standby gets the data. */
+    public enum Method {
+        /** It does not. */
+        NONE,
+        /** With each write. */
+        SYNC,
+        /** In passes. */
+        PERIODIC,
+        /** A value of a newer release, or a response of an earlier one. */
+        UNKNOWN
+    }
+
     /** Why a volume would not fail over. */
     public enum ObstacleCode {
         /** It has no standby. */
@@ -66,7 +82,7 @@ public record ReplicationDetails(
         ALONE,
         /** The standby is catching up. */
         SYNCING,
-        /** The standby has every acknowledged write. */
+        /** The standby has every acknowledged write, or with periodic copies, those until {@code InSyncUntil}. */
         @JsonName("in-sync")
         IN_SYNC,
         /** The standby is taking over. */

@@ -152,6 +152,8 @@ public record VolumeDetails(
         /** A standby's copy that has every acknowledged write. */
         @JsonName("in sync")
         IN_SYNC,
+        /** A standby's periodic copy whose last pass has completed. */
+        COPIED,
         /** A standby's copy that is catching up. */
         SYNCING,
         /** A standby's copy that may lack acknowledged writes. */

@@ -13,13 +13,29 @@ public final class VolumeReplicationRoutes {
     public static final ApiRoute<None, None, ReplicationDetails> ENABLE =
             ApiRoute.of("POST", "/skep/volumes/{name}/replication").returns(ReplicationDetails.class);
 
-    /** Starts to convert a replicated volume back. */
+    /** Starts to convert a replicated volume back, or ends its periodic copies. */
     public static final ApiRoute<None, None, ReplicationDetails> DISABLE =
             ApiRoute.of("DELETE", "/skep/volumes/{name}/replication").returns(ReplicationDetails.class);
 
     /** Returns the state of a volume's replication. */
     public static final ApiRoute<None, None, ReplicationDetails> INSPECT =
             ApiRoute.of("GET", "/skep/volumes/{name}/replication").returns(ReplicationDetails.class);
+
+    /** Starts periodic copies of a pinned volume or a host path, or changes their options. */
+    public static final ApiRoute<None, ProtectionRequest, ReplicationDetails> ENABLE_PERIODIC = ApiRoute.of(
+                    "POST", "/skep/volumes/{name}/replication/periodic")
+            .takes(ProtectionRequest.class)
+            .returns(ReplicationDetails.class);
+
+    /** Asks for a periodic copy now. */
+    public static final ApiRoute<None, PeriodicDetails.PassRequest, ReplicationDetails> COPY_NOW = ApiRoute.of(
+                    "POST", "/skep/volumes/{name}/replication/passes")
+            .takes(PeriodicDetails.PassRequest.class)
+            .returns(ReplicationDetails.class);
+
+    /** Stops naming the files that a failover has kept. They stay on their nodes. */
+    public static final ApiRoute<None, None, ReplicationDetails> FORGET_KEPT =
+            ApiRoute.of("DELETE", "/skep/volumes/{name}/replication/kept").returns(ReplicationDetails.class);
 
     private VolumeReplicationRoutes() {}
 }

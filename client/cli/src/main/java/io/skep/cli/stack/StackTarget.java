@@ -20,6 +20,10 @@ final class StackTarget {
             description = "Name of the stack (default: the one that deploy takes from the files in this directory)")
     private @Nullable String name;
 
+    DaemonClient daemon() {
+        return daemon;
+    }
+
     StackApi connect() {
         return new StackApi(daemon::connect);
     }

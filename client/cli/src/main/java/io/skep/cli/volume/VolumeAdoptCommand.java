@@ -2,12 +2,16 @@ package io.skep.cli.volume;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.VolumeOwnership;
+import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,12 +44,30 @@ final class VolumeAdoptCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         name = new VolumeNames(terminal, daemon.api()).resolve(name);
         VolumeOwnership response =
                 daemon.api().call(VolumeRoutes.ADOPT.at(name).withBody(new VolumeOwnership.Adoption(node)));
+        ReplicationDetails replication = replication();
+        if (replication != null && replication.inSyncUntil() != null && PeriodicProgress.isTakingOver(replication)) {
+            terminal.out()
+                    .println("Failing over to the copy from " + PeriodicProgress.time(replication.inSyncUntil())
+                            + ", with all data that is copied with it.");
+            new PeriodicProgress(terminal, daemon).awaitTakeover(name, replication.standby());
+            terminal.out().println("Volume " + name + " is pinned to node " + printable(replication.standby()) + ".");
+            return CommandLine.ExitCode.OK;
+        }
         terminal.out().println("Volume " + name + " is pinned to node " + printable(response.node()) + ".");
         VolumeCommand.printStaleCopies(terminal, name, response.staleCopies());
         return CommandLine.ExitCode.OK;
+    }
+
+    /** Returns null for a daemon without replication. */
+    private @Nullable ReplicationDetails replication() throws IOException {
+        try {
+            return daemon.api().call(VolumeReplicationRoutes.INSPECT.at(name));
+        } catch (ApiStatusException _) {
+            return null;
+        }
     }
 }

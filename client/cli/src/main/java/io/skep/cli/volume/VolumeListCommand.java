@@ -17,6 +17,7 @@ import io.skep.cli.engine.VolumePaths;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -114,7 +115,7 @@ final class VolumeListCommand implements Callable<Integer> {
                         null));
             }
             for (VolumeDetails.Copy copy : volume.copies()) {
-                rows.add(row(volume, copy.node(), copy.nodeId(), JsonEnums.name(copy.status()), copy.size()));
+                rows.add(row(volume, copy.node(), copy.nodeId(), status(volume, copy), copy.size()));
             }
         }
         TextTable.lines(rows).forEach(terminal.out()::println);
@@ -126,6 +127,17 @@ final class VolumeListCommand implements Callable<Integer> {
                 .forEach(terminal.err()::println);
         ResponseText.printWarnings(terminal, response.warnings());
         return CommandLine.ExitCode.OK;
+    }
+
+    private static String status(VolumeDetails volume, VolumeDetails.Copy copy) {
+        ReplicationDetails replication = volume.replication();
+        Instant copiedAt = replication != null && replication.method() == ReplicationDetails.Method.PERIODIC
+                ? replication.inSyncUntil()
+                : null;
+        boolean ofStandby =
+                copy.status() == VolumeDetails.CopyStatus.COPIED || copy.status() == VolumeDetails.CopyStatus.OUTDATED;
+        return JsonEnums.name(copy.status())
+                + (copiedAt != null && ofStandby ? " " + PeriodicProgress.time(copiedAt) : "");
     }
 
     private static List<String> row(
@@ -144,7 +156,9 @@ final class VolumeListCommand implements Callable<Integer> {
                 .forEach(services::add);
         return List.of(
                 printable(volume.name()),
-                replicated ? "replicated" : JsonEnums.name(volume.kind()),
+                replication != null && replication.method() == ReplicationDetails.Method.PERIODIC
+                        ? "periodic"
+                        : replicated ? "replicated" : JsonEnums.name(volume.kind()),
                 printable(node),
                 status,
                 sizeBytes != null ? ByteSizes.format(sizeBytes) : NONE,

@@ -8,7 +8,6 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -93,7 +92,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
                 .println("Moving " + volumes(move, "volume", "", "") + " from " + printable(move.from()) + " to "
                         + printable(move.to()) + ".");
         move.warnings().forEach(warning -> terminal.err().println("WARNING: " + printable(warning)));
-        return detach ? CommandLine.ExitCode.OK : finish(follow(move));
+        return detach ? CommandLine.ExitCode.OK : finish(MoveFollower.follow(terminal, daemon, name, move));
     }
 
     private static String volumes(MoveDetails move, String noun, String singular, String plural) {
@@ -105,28 +104,6 @@ final class VolumeMoveCommand implements Callable<Integer> {
         return names.size() == 1
                 ? noun + " " + names.getFirst() + singular
                 : noun + "s " + String.join(", ", names) + plural;
-    }
-
-    /** Prints each new status, and returns the move when it has ended. */
-    private MoveDetails follow(MoveDetails started) throws IOException, InterruptedException {
-        MoveDetails move = started;
-        PollLoop.OutageLimit outage = terminal.outageLimit("the move");
-        String printed = "";
-        while (!move.hasEnded()) {
-            String message = printable(move.message());
-            if (!message.equals(printed)) {
-                terminal.out().println("  " + message);
-                printed = message;
-            }
-            var nextChange = VolumeMoveRoutes.INSPECT.at(name).withQuery(new MoveDetails.Query(move.version()));
-            move = PollLoop.every(Duration.ofSeconds(1))
-                    .until(_ -> outage.attempt(() -> daemon.api().call(nextChange)));
-            if (!move.id().equals(started.id())) {
-                throw new IOException(
-                        "this move has ended and another has started; see \"skep volume inspect " + name + "\"");
-            }
-        }
-        return move;
     }
 
     private int finish(MoveDetails move) throws IOException, InterruptedException {

@@ -38,7 +38,7 @@ public final class VolumeNames {
     }
 
     /** Returns the name of a volume, or an absolute host path. */
-    String source(String argument) throws IOException {
+    public String source(String argument) throws IOException {
         if (argument.startsWith("/") || RELATIVE.matcher(argument).matches()) {
             return target(argument);
         }

@@ -2,6 +2,7 @@ package io.skep.cli.volume;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.apitypes.volume.PeriodicDetails;
 import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
@@ -20,6 +21,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,7 +38,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Keep a synchronous copy of pinned volumes on a second node, which takes over if theirs is lost.",
             "The data is copied while the tasks run, and they stop only for the last changes. The command returns when"
-                    + " the standby is in sync. The work continues if it is interrupted; repeat it to follow again."
+                    + " the standby is in sync. The work continues if it is interrupted; repeat it to follow again.",
+            "Periodic copies also work without DRBD, and for host paths. To cover a whole app, use skep stack protect."
         },
         footer = "skep volume replicate --stack shop",
         mixinStandardHelpOptions = true)
@@ -60,6 +64,26 @@ final class VolumeReplicateCommand implements Callable<Integer> {
     private boolean undo;
 
     @Option(
+            names = "--method",
+            paramLabel = "METHOD",
+            description = "sync or periodic (default: sync, unless an option of periodic copies is given)")
+    private @Nullable String method;
+
+    @Mixin
+    private PeriodicOptions periodic = new PeriodicOptions();
+
+    @Option(names = "--now", description = "Refresh their periodic copies now")
+    private boolean now;
+
+    @Option(
+            names = "--accept-empty",
+            description = "Like --now, and let data that you have emptied empty its periodic copy")
+    private boolean acceptEmpty;
+
+    @Option(names = "--forget-kept", description = "Stop reporting the files that a failover has kept; deletes none")
+    private boolean forgetKept;
+
+    @Option(
             names = {"-d", "--detach"},
             description = "Start the conversion and exit")
     private boolean detach;
@@ -73,13 +97,35 @@ final class VolumeReplicateCommand implements Callable<Integer> {
         if (names.isEmpty() == stack.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "specify either volume names, or --stack STACK");
         }
+        if (Stream.of(undo, now || acceptEmpty, forgetKept, method != null || periodic.isGiven())
+                        .filter(given -> given)
+                        .count()
+                > 1) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "specify only one of --undo, --now or --accept-empty, --forget-kept, and a method with its options");
+        } else if (method != null && !method.matches("sync|periodic")) {
+            throw new ParameterException(
+                    spec.commandLine(), "invalid --method \"" + method + "\": expected sync or periodic");
+        }
         List<String> volumes =
                 names.isEmpty() ? volumesOfStack() : new VolumeNames(terminal, daemon.api()).expand(names);
-        var change = undo ? VolumeReplicationRoutes.DISABLE : VolumeReplicationRoutes.ENABLE;
-        for (String name : volumes) {
-            var _ = daemon.api().call(change.at(name));
+        if (now || acceptEmpty) {
+            copyNow(volumes);
+            return CommandLine.ExitCode.OK;
         }
-        if (detach) {
+        var change = undo
+                ? VolumeReplicationRoutes.DISABLE
+                : forgetKept ? VolumeReplicationRoutes.FORGET_KEPT : VolumeReplicationRoutes.ENABLE;
+        for (String name : volumes) {
+            var _ = isPeriodic()
+                    ? daemon.api()
+                            .call(VolumeReplicationRoutes.ENABLE_PERIODIC
+                                    .at(name)
+                                    .withBody(periodic.request(method)))
+                    : daemon.api().call(change.at(name));
+        }
+        if (detach || forgetKept) {
             return CommandLine.ExitCode.OK;
         }
         List<String> failures = new ArrayList<>();
@@ -104,6 +150,41 @@ final class VolumeReplicateCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
+    private boolean isPeriodic() {
+        return periodic.isGiven() || "periodic".equals(method);
+    }
+
+    /** One pass serves all volumes that are copied together. */
+    private void copyNow(List<String> volumes) throws IOException, InterruptedException {
+        Map<String, ReplicationDetails> before = new LinkedHashMap<>();
+        for (String name : volumes) {
+            before.put(name, inspect(name));
+        }
+        for (Map.Entry<String, ReplicationDetails> volume : before.entrySet()) {
+            String name = volume.getKey();
+            PeriodicDetails then = volume.getValue().periodic();
+            PeriodicDetails present = inspect(name).periodic();
+            if (then == null || present == null || present.completePass() <= then.passes()) {
+                var _ = daemon.api()
+                        .call(VolumeReplicationRoutes.COPY_NOW
+                                .at(name)
+                                .withBody(new PeriodicDetails.PassRequest(acceptEmpty)));
+            }
+            if (!detach) {
+                print(name, new PeriodicProgress(terminal, daemon).awaitPass(name, volume.getValue()));
+            }
+        }
+    }
+
+    private boolean needsCopies() {
+        return now || acceptEmpty || forgetKept;
+    }
+
+    private boolean appliesTo(VolumeDetails volume) {
+        boolean hasCopies = volume.replication() != null && volume.replication().periodic() != null;
+        return needsCopies() ? hasCopies : volume.hostPath().isEmpty() || isPeriodic() || (undo && hasCopies);
+    }
+
     private ReplicationDetails inspect(String name) throws IOException {
         return daemon.api().call(VolumeReplicationRoutes.INSPECT.at(name));
     }
@@ -116,12 +197,14 @@ final class VolumeReplicateCommand implements Callable<Integer> {
                 .toList();
         List<String> found = daemon.api().call(VolumeRoutes.LIST.at()).volumes().stream()
                 .filter(volume -> volume.kind() == VolumeDetails.Kind.PINNED
-                        && volume.hostPath().isEmpty()
+                        && appliesTo(volume)
                         && volume.services().stream().anyMatch(services::contains))
                 .map(VolumeDetails::name)
                 .toList();
         if (found.isEmpty()) {
-            throw new IOException("stack " + stack + " mounts no pinned volume; see \"skep volume ls\"");
+            throw new IOException("stack " + stack + " mounts no "
+                    + (needsCopies() ? "periodically copied data" : "pinned volume")
+                    + "; see \"skep volume ls\"");
         }
         return found;
     }
@@ -158,6 +241,8 @@ final class VolumeReplicateCommand implements Callable<Integer> {
             terminal.out().println("Volume " + name + " is not replicated.");
         } else if (state.primary().isEmpty()) {
             terminal.out().println("Volume " + name + " has no data yet, and is replicated from its first task on.");
+        } else if (state.method() == ReplicationDetails.Method.PERIODIC) {
+            terminal.out().println("Volume " + name + ": " + printable(state.message()) + ".");
         } else {
             terminal.out()
                     .println("Volume " + name + " is replicated from " + printable(state.primary()) + " to "

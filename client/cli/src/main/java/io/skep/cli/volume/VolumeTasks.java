@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Waits until the tasks run again that a move or a restore of volumes has stopped. */
-final class VolumeTasks {
+public final class VolumeTasks {
     static final String HELP =
             "It then waits up to a minute until the tasks run again, and warns of those that do not.";
 
@@ -42,7 +42,7 @@ final class VolumeTasks {
         this.clock = clock;
     }
 
-    static void awaitOrWarn(CommandContext terminal, DaemonClient daemon, List<String> volumes)
+    public static void awaitOrWarn(CommandContext terminal, DaemonClient daemon, List<String> volumes)
             throws InterruptedException {
         terminal.out().flush();
         new VolumeTasks(daemon.api(), InstantSource.system())

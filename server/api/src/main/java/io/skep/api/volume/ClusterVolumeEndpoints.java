@@ -15,6 +15,7 @@ import io.skep.apitypes.volume.VolumePolicyStatus;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.VolumeWarnings;
@@ -71,6 +72,8 @@ public final class ClusterVolumeEndpoints {
         new VolumeMoveEndpoints(clusterProvider).addTo(router);
         new VolumeRenameEndpoints(clusterProvider).addTo(router);
         new VolumeReplicationEndpoints(clusterProvider).addTo(router);
+        new StackProtectionEndpoints(clusterProvider, surveyor).addTo(router);
+        new StackTakeoverEndpoints(clusterProvider).addTo(router);
         new VolumeTransferEndpoints(clusterProvider).addTo(router);
     }
 
@@ -215,14 +218,17 @@ public final class ClusterVolumeEndpoints {
                             + " while this request waited; to use the copy on node " + DisplayFormat.name(node)
                             + " instead, repeat the command");
         }
+        // The leader fails over to a periodic copy, which is not yet a volume or a path there.
+        boolean standby = volume != null
+                && PeriodicCopies.copy(volume).getLocation().getNodeId().equals(node.getId());
         if (volume != null && !volume.getHostPath().isEmpty()) {
-            if (!surveyor.hasCopy(node, volume)) {
+            if (!standby && !surveyor.hasCopy(node, volume)) {
                 throw new ApiException(
                         404,
                         "node " + DisplayFormat.name(node) + " does not report the path " + volume.getHostPath()
                                 + "; copy it there, and check that the node runs the current Skep");
             }
-        } else if (inventory.lacks(name) && (volume == null || !Replicas.isHolder(volume, node.getId()))) {
+        } else if (!standby && inventory.lacks(name) && (volume == null || !Replicas.isHolder(volume, node.getId()))) {
             throw new ApiException(404, "node " + DisplayFormat.name(node) + " has no volume " + name);
         }
         LocalVolume local = inventory.volumes().get(name);

@@ -25,7 +25,7 @@ import java.util.UUID;
 /**
  * Asks the nodes about the unpinned data that a service has left, so that {@code skep status} stops reporting what was
  * pruned or lies on a file server. It writes only when an answer changes a record. It also runs
- * {@link HostPathSurveyor}.
+ * {@link HostPathSurveyor} and {@link ProtectionSurveyor}.
  */
 public final class DataCheckRunner implements LeaderRunner<ClusterAccess> {
     private static final Duration INTERVAL = Duration.ofSeconds(30);
@@ -49,6 +49,9 @@ public final class DataCheckRunner implements LeaderRunner<ClusterAccess> {
         }
         if (!HostPathSurvey.questions(cluster.localState(), true).isEmpty()) {
             jobs.add(LeaderJob.loop("host path checks", HostPathSurveyor.INTERVAL, _ -> HostPathSurveyor.run(cluster)));
+        }
+        if (!ProtectionSurveyor.unmeasured(cluster.localState()).isEmpty()) {
+            jobs.add(LeaderJob.once("volume measurements", INTERVAL, _ -> ProtectionSurveyor.run(cluster)));
         }
         return jobs;
     }

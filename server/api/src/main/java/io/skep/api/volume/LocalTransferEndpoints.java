@@ -37,10 +37,13 @@ import java.nio.file.StandardCopyOption;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +69,7 @@ final class LocalTransferEndpoints {
     }
 
     void addTo(Router router) {
+        router.add(LocalVolumeCalls.STAGE_IMPORT, call -> stage(ClusterVolumeEndpoints.name(call), call.body()));
         router.add(
                 LocalVolumeCalls.IMPORT,
                 Router.InputMode.CONNECTION,
@@ -97,12 +101,56 @@ final class LocalTransferEndpoints {
                 throw new IOException(source + " changed during the import; stop the application that writes to it,"
                         + " and repeat the command");
             }
-            String token = UUID.randomUUID().toString();
-            AtomicFiles.write(directory.resolve(TOKEN), token.getBytes(StandardCharsets.UTF_8));
+            String token = complete(directory);
             // The client gets the commit's query string, without the question mark.
             return QueryParameters.format(new ImportedVolume.Receipt(query.node(), token))
                     .substring(1);
         });
+    }
+
+    private static String complete(Path directory) throws IOException {
+        String token = UUID.randomUUID().toString();
+        AtomicFiles.write(directory.resolve(TOKEN), token.getBytes(StandardCharsets.UTF_8));
+        return token;
+    }
+
+    private ImportedVolume.Receipt stage(String name, LocalVolumeCalls.ImportPass pass)
+            throws IOException, InterruptedException {
+        Engine engine = engineProvider.engine();
+        requireReplaceable(engine, name);
+        Path source = source(pass.path(), engine);
+        List<ContainerRecord> writers = users(engine, pass.path(), MountPoint::getWritable);
+        if (HostPath.firstFile(source) == null) {
+            throw EngineException.conflict(pass.path() + " has no files; check that its disk is mounted");
+        }
+        for (ContainerRecord writer : writers) {
+            if (pass.last() || !VolumeUsers.isTask(writer)) {
+                throw EngineException.conflict(
+                        "container " + VolumeUsers.name(writer) + " writes to " + pass.path() + "; stop it first");
+            }
+        }
+        Path directory = engine.volumes().staging().openImport(name);
+        FutureTask<String> work = new FutureTask<>(() -> {
+            acquire(directory);
+            try {
+                AtomicFiles.delete(directory.resolve(TOKEN));
+                if (!LocalTreeCopy.copy(source, directory, TREE, (_, _) -> {}) && pass.last()) {
+                    throw new IOException(source + " changed during the copy; stop the process that writes to it");
+                }
+                return pass.last() ? complete(directory) : "";
+            } finally {
+                transfers.remove(directory);
+            }
+        });
+        Thread.ofPlatform().daemon().name("volume-transfer").start(work);
+        try {
+            return new ImportedVolume.Receipt("", work.get());
+        } catch (ExecutionException e) {
+            throw EngineException.conflict(
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+        } finally {
+            work.cancel(true);
+        }
     }
 
     private static Path source(String path, Engine engine) throws IOException {

@@ -7,6 +7,7 @@ import io.skep.api.http.Call;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.apitypes.volume.LocalVolumeCalls;
+import io.skep.common.EngineException;
 import io.skep.control.data.DataPlace;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.record.Volume;
@@ -20,13 +21,16 @@ import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.DataContent;
 import io.skep.wire.DataContents;
+import io.skep.wire.DataMeasurement;
 import io.skep.wire.Node;
+import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,25 +39,69 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Asks nodes whether volumes and host paths have data, and answers that request on a node. */
 final class NodeContents {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeContents.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration MEASURE_TIMEOUT = Duration.ofSeconds(20);
 
     /** A place on one node. */
-    record PlaceOnNode(String nodeId, DataPlace place) {}
+    record PlaceOnNode(String nodeId, DataPlace place) {
+        static PlaceOnNode of(VolumeRecord volume) {
+            return new PlaceOnNode(
+                    volume.getNodeId(),
+                    new DataPlace(volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath(), ""));
+        }
+    }
 
     private NodeContents() {}
 
     /** Returns the answers that arrive in time. A place without one may have anything. */
     static Map<PlaceOnNode, DataContent> ask(ClusterAccess cluster, ClusterState state, Set<PlaceOnNode> keys)
             throws InterruptedException {
+        return ask(cluster, state, keys, _ -> DataContent.newBuilder(), TIMEOUT);
+    }
+
+    /** Returns the measurements that arrive in time, of data and of the places where only the free space matters. */
+    static Map<PlaceOnNode, DataMeasurement> measure(
+            ClusterAccess cluster, ClusterState state, Set<PlaceOnNode> data, Set<PlaceOnNode> disks)
+            throws InterruptedException {
+        Set<PlaceOnNode> all = new HashSet<>(data);
+        all.addAll(disks);
+        // An older node would return the question.
+        all.removeIf(key -> Stream.ofNullable(state.nodes().get(key.nodeId()))
+                .anyMatch(node -> NodeCapabilities.featureLevel(node) < FeatureLevel.DATA_ACTIVITIES));
+        Map<PlaceOnNode, DataMeasurement> found = new HashMap<>();
+        ask(
+                        cluster,
+                        state,
+                        all,
+                        key -> DataContent.newBuilder()
+                                .setMeasurement(DataMeasurement.newBuilder().setOnlyFreeSpace(!data.contains(key))),
+                        MEASURE_TIMEOUT)
+                .forEach((key, answer) -> found.put(key, answer.getMeasurement()));
+        return found;
+    }
+
+    private static Map<PlaceOnNode, DataContent> ask(
+            ClusterAccess cluster,
+            ClusterState state,
+            Set<PlaceOnNode> keys,
+            Function<PlaceOnNode, DataContent.Builder> questions,
+            Duration timeout)
+            throws InterruptedException {
         Map<String, DataContents.Builder> byNode = new HashMap<>();
         keys.forEach(key -> byNode.computeIfAbsent(key.nodeId(), _ -> DataContents.newBuilder())
-                .addPlacesBuilder()
-                .setSource(key.place().source())
-                .setSubpath(key.place().subpath()));
+                .addPlaces(questions
+                        .apply(key)
+                        .setSource(key.place().source())
+                        .setSubpath(key.place().subpath())));
         List<Callable<Map<PlaceOnNode, DataContent>>> calls = new ArrayList<>();
         byNode.forEach((nodeId, question) -> {
             Node node = state.nodes().get(nodeId);
@@ -64,7 +112,7 @@ final class NodeContents {
             }
         });
         Map<PlaceOnNode, DataContent> answers = new HashMap<>();
-        for (Optional<Map<PlaceOnNode, DataContent>> answer : ParallelCalls.run(calls, TIMEOUT)) {
+        for (Optional<Map<PlaceOnNode, DataContent>> answer : ParallelCalls.run(calls, timeout)) {
             answer.ifPresent(answers::putAll);
         }
         return answers;
@@ -105,6 +153,14 @@ final class NodeContents {
     private static DataContents answer(DataContents question, Volumes volumes) {
         DataContents.Builder answer = DataContents.newBuilder();
         for (DataContent place : question.getPlacesList()) {
+            if (place.hasMeasurement()) {
+                try {
+                    answer.addPlaces(place.toBuilder().setMeasurement(DataMeter.measure(place, volumes)));
+                } catch (IOException | EngineException e) {
+                    LOG.warn("volume: failed to measure {}: {}", place.getSource(), e.getMessage());
+                }
+                continue;
+            }
             TreeSummary summary = Thread.currentThread().isInterrupted() ? null : summary(place, volumes);
             if (summary != null) {
                 answer.addPlaces(place.toBuilder()

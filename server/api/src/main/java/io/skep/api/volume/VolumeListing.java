@@ -11,12 +11,14 @@ import io.skep.common.files.ShippedFiles;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.volume.Volumes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.CompleteCopy;
 import io.skep.wire.DataRecord;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.Node;
@@ -162,7 +164,9 @@ final class VolumeListing {
                 activities.on(name),
                 volume == null || !volume.hasHold() ? null : hold(volume),
                 volume == null || !volume.hasMove() ? null : VolumeMoveEndpoints.describe(state, volume.getMove(), ""),
-                volume == null || !volume.hasReplication() ? null : VolumeReplicationEndpoints.describe(state, volume),
+                volume == null || !(volume.hasReplication() || volume.hasPeriodicWish() || volume.hasPeriodic())
+                        ? null
+                        : VolumeReplicationEndpoints.describe(state, volume),
                 volume == null || !volume.hasLastBackup() ? null : lastBackup(volume),
                 copies(name, volume).stream()
                         .map(copy -> describe(copy, volume))
@@ -225,7 +229,8 @@ final class VolumeListing {
 
     private HoldCode holdCode(VolumeRecord volume) {
         String holder = volume.getHold().getHolder();
-        if (holder.equals(volume.getMove().getId())) {
+        if (holder.equals(volume.getMove().getId())
+                || holder.equals(PeriodicCopies.set(volume).getId())) {
             return HoldCode.MOVE;
         } else if (holder.equals(volume.getJob().getId())) {
             return volume.getJob().getRestore() ? HoldCode.RESTORE : HoldCode.BACKUP;
@@ -254,7 +259,15 @@ final class VolumeListing {
             String standbyId = Replicas.pair(volume).getStandbyId();
             if (!standbyId.isEmpty()) {
                 copies.add(new Copy(standbyId, VolumeRecords.nodeName(state, standbyId), standbyStatus(volume), null));
+            } else if (!PeriodicCopies.standbyId(volume).isEmpty()) {
+                copies.add(periodicCopy(
+                        PeriodicCopies.standbyId(volume),
+                        PeriodicCopies.copy(volume),
+                        PeriodicJson.standbyStatus(state, volume)));
             }
+            volume.getPeriodic()
+                    .getAbandonedList()
+                    .forEach(copy -> copies.add(periodicCopy(copy.getLocation().getNodeId(), copy, CopyStatus.STALE)));
             Replicas.kept(volume)
                     .forEach(kept -> copies.add(new Copy(
                             kept.getNodeId(),
@@ -289,6 +302,18 @@ final class VolumeListing {
                 node,
                 status,
                 inventory == null ? null : inventory.volumes().get(name));
+    }
+
+    private Copy periodicCopy(String nodeId, CompleteCopy copy, CopyStatus status) {
+        return new Copy(
+                nodeId,
+                VolumeRecords.nodeName(state, nodeId),
+                status,
+                copy.hasLocation()
+                        ? LocalVolume.newBuilder()
+                                .setSizeBytes(copy.getSizeBytes())
+                                .build()
+                        : null);
     }
 
     private static CopyStatus standbyStatus(VolumeRecord volume) {

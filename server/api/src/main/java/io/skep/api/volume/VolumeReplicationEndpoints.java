@@ -1,15 +1,21 @@
 package io.skep.api.volume;
 
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.api.http.TypedCall;
+import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.common.ReplicaPorts;
 import io.skep.common.Times;
+import io.skep.control.protect.ProtectionOptions;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.replica.ReplicaStatus;
 import io.skep.store.ClusterState;
+import io.skep.wire.ChangePeriodicCopy;
+import io.skep.wire.PeriodicSettings;
+import io.skep.wire.ProtectionSettings;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.RetiredReplica;
 import io.skep.wire.UpdateVolume;
@@ -27,27 +33,73 @@ final class VolumeReplicationEndpoints {
     void addTo(Router router) {
         router.add(VolumeReplicationRoutes.ENABLE, call -> change(call, true));
         router.add(VolumeReplicationRoutes.DISABLE, call -> change(call, false));
+        router.add(VolumeReplicationRoutes.ENABLE_PERIODIC, this::enablePeriodic);
+        router.add(VolumeReplicationRoutes.COPY_NOW, call -> {
+            ChangePeriodicCopy.Builder change = ChangePeriodicCopy.newBuilder();
+            return change(call, call.body().acceptEmpty() ? change.setAcceptEmpty(true) : change.setCopyNow(true));
+        });
+        router.add(
+                VolumeReplicationRoutes.FORGET_KEPT,
+                call -> change(call, ChangePeriodicCopy.newBuilder().setForgetKept(true)));
         router.add(
                 VolumeReplicationRoutes.INSPECT,
                 call -> reply(clusterProvider.cluster().read(), ClusterVolumeEndpoints.name(call)));
     }
 
+    private ReplicationDetails enablePeriodic(TypedCall<?, ProtectionRequest, ?> call) {
+        ClusterState state = clusterProvider.cluster().read();
+        PeriodicSettings wish =
+                require(state, ClusterVolumeEndpoints.name(call)).getPeriodicWish();
+        ProtectionSettings.Builder present =
+                ProtectionSettings.newBuilder().setStandby(wish.getStandbyId()).setDirectory(wish.getDirectory());
+        if (wish.hasInterval()) {
+            present.setInterval(wish.getInterval());
+        }
+        if (wish.hasAcceptedLoss()) {
+            present.setAcceptedLoss(wish.getAcceptedLoss());
+        }
+        ProtectionSettings settings = StackProtectionEndpoints.with(present.build(), call.body());
+        if (settings.getMethod() == ProtectionSettings.Method.SYNC) {
+            throw new ApiException(400, "these options are for periodic copies; omit them, or use the method periodic");
+        }
+        ProtectionOptions.check(state, settings);
+        return change(call, ChangePeriodicCopy.newBuilder().setEnable(ProtectionOptions.periodic(state, settings)));
+    }
+
     private ReplicationDetails change(TypedCall<?, ?, ?> call, boolean wanted) {
+        VolumeRecord volume = clusterProvider.cluster().read().volumes().get(ClusterVolumeEndpoints.name(call));
+        if (!wanted && volume != null && volume.hasPeriodicWish()) {
+            var _ = change(call, ChangePeriodicCopy.newBuilder().setDisable(true));
+        }
+        return change(call, UpdateVolume.newBuilder().setReplicate(wanted));
+    }
+
+    private ReplicationDetails change(TypedCall<?, ?, ?> call, ChangePeriodicCopy.Builder change) {
+        return change(call, UpdateVolume.newBuilder().setPeriodic(change));
+    }
+
+    private ReplicationDetails change(TypedCall<?, ?, ?> call, UpdateVolume.Builder change) {
         String name = ClusterVolumeEndpoints.name(call);
-        clusterProvider.execute(command ->
-                command.setUpdateVolume(UpdateVolume.newBuilder().setName(name).setReplicate(wanted)));
+        clusterProvider.execute(command -> command.setUpdateVolume(change.setName(name)));
         return reply(clusterProvider.cluster().localState(), name);
     }
 
     private static ReplicationDetails reply(ClusterState state, String name) {
+        return describe(state, require(state, name));
+    }
+
+    private static VolumeRecord require(ClusterState state, String name) {
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null) {
             throw ClusterVolumeEndpoints.notFound(name);
         }
-        return describe(state, volume);
+        return volume;
     }
 
     static ReplicationDetails describe(ClusterState state, VolumeRecord volume) {
+        if (PeriodicJson.applies(volume)) {
+            return PeriodicJson.describe(state, volume);
+        }
         VolumeReplication replication = volume.getReplication();
         ReplicaPair pair = replication.getPair();
         return new ReplicationDetails(
@@ -63,7 +115,11 @@ final class VolumeReplicationEndpoints {
                 replication.hasPair() ? pair.getSizeBytes() : null,
                 replication.hasPair() ? ReplicaPorts.of(pair.getNumber()) : null,
                 replication.hasPair() ? pair.getEncrypted() : null,
-                pair.hasInSyncUntil() ? Times.of(pair.getInSyncUntil()) : null);
+                pair.hasInSyncUntil() ? Times.of(pair.getInSyncUntil()) : null,
+                replication.getWanted() || replication.hasPair()
+                        ? ReplicationDetails.Method.SYNC
+                        : ReplicationDetails.Method.NONE,
+                volume.hasPeriodic() ? PeriodicJson.details(state, volume) : null);
     }
 
     private static ReplicationDetails.State stateOf(VolumeReplication replication) {
@@ -72,7 +128,11 @@ final class VolumeReplicationEndpoints {
                     .anyMatch(replica -> replica.getAction() == RetiredReplica.Action.INSTALL);
             return installing ? ReplicationDetails.State.REVERTING : ReplicationDetails.State.OFF;
         }
-        return switch (replication.getPair().getState()) {
+        return stateOf(replication.getPair().getState());
+    }
+
+    static ReplicationDetails.State stateOf(ReplicaPair.State state) {
+        return switch (state) {
             case CONVERTING -> ReplicationDetails.State.CONVERTING;
             case ALONE -> ReplicationDetails.State.ALONE;
             case SYNCING -> ReplicationDetails.State.SYNCING;

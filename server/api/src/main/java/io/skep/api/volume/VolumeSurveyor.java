@@ -4,10 +4,13 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.bind.BindSources;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.protect.ProtectionScope;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -126,7 +129,27 @@ public final class VolumeSurveyor {
         return survey(cluster, state, names);
     }
 
+    /** Surveys the volumes that the protection of a stack pins. */
+    Result forProtection(String stack) throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        ClusterState state = cluster.read();
+        Set<String> names = new TreeSet<>();
+        ProtectionScope.of(state, stack)
+                .services()
+                .forEach(service -> names.addAll(newNames(state, service, false, true)));
+        return survey(cluster, state, names);
+    }
+
     private static Set<String> newNames(ClusterState state, Service service, boolean byPolicy) {
+        return newNames(
+                state,
+                service,
+                byPolicy,
+                ProtectedMounts.isProtected(state, StackUpdates.stackOf(service))
+                        || service.getSpec().getAnnotations().containsLabels(SkepLabel.PROTECT.key()));
+    }
+
+    private static Set<String> newNames(ClusterState state, Service service, boolean byPolicy, boolean byProtection) {
         ServiceSpec spec = service.getSpec();
         List<NamedMount> mounts = new ArrayList<>(VolumeRecords.mounts(state, service));
         long slots = Math.max(
@@ -141,6 +164,7 @@ public final class VolumeSurveyor {
                     && !mount.isAnonymous()
                     && (NamedMount.asksForRecord(mount.mount())
                             || mount.isKeptBy(spec)
+                            || (byProtection && !mount.isBind() && !mount.isEphemeral())
                             || (byPolicy && mount.followsPolicy(spec)))) {
                 names.add(mount.name());
             }

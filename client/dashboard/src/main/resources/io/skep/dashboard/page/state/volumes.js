@@ -10,7 +10,7 @@ const SIZES_MAX_AGE_MILLIS = 60_000;
 
 /** @type {Record<string, import('./model.js').Tone>} */
 const TONES = {
-  current: 'ok', 'in sync': 'ok', syncing: 'busy', moving: 'busy', held: 'busy', unconfirmed: 'busy',
+  current: 'ok', 'in sync': 'ok', copied: 'ok', syncing: 'busy', moving: 'busy', held: 'busy', unconfirmed: 'busy',
   outdated: 'warning', ambiguous: 'critical', missing: 'critical', unavailable: 'critical',
 };
 
@@ -105,7 +105,7 @@ function dataStatus({ Kind, NodeID, Copies }) {
  */
 export function volumeStatus(volume) {
   const status = dataStatus(volume);
-  if (status.tone === 'ok' && volumeKind(volume) === 'replicated' && standbyCopy(volume)?.Status !== 'in sync') {
+  if (status.tone === 'ok' && volumeKind(volume) === 'replicated' && !['in sync', 'copied'].includes(standbyCopy(volume)?.Status ?? '')) {
     return { label: 'one current copy', tone: 'warning' };
   }
   const unprotected = status.tone === 'ok' && findingsAbout(volume.Name).some(({ Kind }) => Kind === 'backup');

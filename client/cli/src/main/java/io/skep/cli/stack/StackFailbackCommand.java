@@ -1,0 +1,84 @@
+package io.skep.cli.stack;
+
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.volume.MoveDetails;
+import io.skep.apitypes.volume.ProtectionRequest;
+import io.skep.apitypes.volume.StackProtectionRoutes;
+import io.skep.apitypes.volume.StackTakeover;
+import io.skep.apitypes.volume.VolumeMoveRoutes;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.volume.MoveFollower;
+import io.skep.cli.volume.PeriodicProgress;
+import io.skep.cli.volume.VolumeTasks;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code skep stack failback}: moves a stack's data back to the node that it has failed over from. */
+@Command(
+        name = "failback",
+        description = {
+            "Take a stack home to the node and directories that it has failed over from.",
+            "Nothing is lost: the tasks stop while the last changes are copied. The move continues if this command is interrupted."
+        },
+        footer = "skep stack failback shop",
+        mixinStandardHelpOptions = true)
+final class StackFailbackCommand implements Callable<Integer> {
+    private final CommandContext terminal;
+
+    @Mixin
+    private StackTarget target = new StackTarget();
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
+    @Option(names = "--dry-run", description = "Show the plan, and change nothing")
+    private boolean dryRun;
+
+    StackFailbackCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        String stack = target.name(terminal);
+        CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
+        DaemonClient daemon = target.daemon();
+        StackTakeover takeover = daemon.api()
+                .call(StackProtectionRoutes.FAIL_BACK.at(stack).withQuery(new ProtectionRequest.Query(dryRun)));
+        for (StackTakeover.Move move : takeover.moves()) {
+            text.out()
+                    .println(printable((dryRun ? "Would move " : "Moving ") + "the data of stack " + stack + " from "
+                            + move.from() + " to " + move.to() + "."));
+            if (!dryRun) {
+                String volume = move.volumes().getFirst();
+                MoveDetails ended = MoveFollower.follow(
+                        text, daemon, volume, daemon.api().call(VolumeMoveRoutes.INSPECT.at(volume)));
+                if (ended.phase() != MoveDetails.Phase.COMPLETED) {
+                    throw new IOException(
+                            printable("stack " + stack + " stays on node " + move.from() + ": " + ended.message()));
+                }
+            }
+        }
+        List<String> volumes = takeover.moves().stream()
+                .flatMap(move -> move.volumes().stream())
+                .toList();
+        if (volumes.isEmpty()) {
+            text.out().println("Stack " + stack + " has no periodically copied data that is away from home.");
+        } else if (!dryRun) {
+            VolumeTasks.awaitOrWarn(text, daemon, volumes);
+            text.out().println("Stack " + stack + " is back home.");
+            new PeriodicProgress(text, daemon).printKept(volumes);
+        }
+        if (format.isJson()) {
+            terminal.printJson(takeover);
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,274 @@
+package io.skep.cli.stack;
+
+import static io.skep.cli.engine.JsonFields.printable;
+
+import io.skep.apitypes.balance.AppVerdict;
+import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.volume.ProtectionDetails;
+import io.skep.apitypes.volume.ProtectionRequest;
+import io.skep.apitypes.volume.StackDataRoutes;
+import io.skep.apitypes.volume.StackProtectionRoutes;
+import io.skep.apitypes.volume.UsedData;
+import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.Confirmation;
+import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.ResponseText;
+import io.skep.cli.volume.PeriodicOptions;
+import io.skep.cli.volume.StatusLines;
+import io.skep.cli.volume.VolumeNames;
+import io.skep.cli.volume.VolumeTasks;
+import io.skep.common.MountLabels;
+import io.skep.http.ApiClient;
+import io.skep.http.PollLoop;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code skep stack protect}: shows the plan for a stack's protection, applies it, and waits for the verdict. */
+@Command(
+        name = "protect",
+        description = {
+            "Keep all that a stack needs on a second node: its volumes, directories, images and dependencies.",
+            "Shows the plan and asks. Returns when the copies are complete and the standby has checked that it could start the app."
+                    + " Data that is added later is covered too. An option that you omit keeps its last value."
+        },
+        footer = {"skep stack protect shop", "skep stack protect shop --every 5m --accept-loss 30m"},
+        mixinStandardHelpOptions = true)
+final class StackProtectCommand implements Callable<Integer> {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+    /** After this long with one status, the command says what is pending. */
+    private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
+
+    /** How long the nodes may take to report on a path, or to agree on a lease. */
+    private static final Duration REPORT_DELAY = Duration.ofSeconds(20);
+
+    /** The standby's duties follow the first copy by a moment. */
+    private static final Duration VERDICT_DELAY = Duration.ofSeconds(5);
+
+    private final CommandContext terminal;
+
+    @Mixin
+    private StackTarget target = new StackTarget();
+
+    @Mixin
+    private FormatOption format = new FormatOption();
+
+    @Option(names = "--dry-run", description = "Show the plan, and change nothing")
+    private boolean dryRun;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask for confirmation")
+    private boolean yes;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--method", paramLabel = "METHOD", description = "auto, sync or periodic (default: auto)")
+    private @Nullable String method;
+
+    @Mixin
+    private PeriodicOptions options = new PeriodicOptions();
+
+    @Option(
+            names = "--convert",
+            paramLabel = "PATH",
+            description = "Replace this directory with a synchronous volume; it is then no longer live")
+    private List<String> convert = new ArrayList<>();
+
+    @Option(
+            names = {"--off", "--undo"},
+            description = "End the protection, and delete the copies that it has made")
+    private boolean off;
+
+    @Option(
+            names = {"-d", "--detach"},
+            description = "Do not wait for the copies")
+    private boolean detach;
+
+    StackProtectCommand(CommandContext terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (off && (method != null || options.isGiven() || !convert.isEmpty())) {
+            throw new ParameterException(
+                    spec.commandLine(), "--off takes no method, no options of copies and no --convert");
+        }
+        String stack = target.name(terminal);
+        CommandContext text = format.isJson() ? terminal.withOutputOnError() : terminal;
+        ProtectionDetails result = request(stack, true);
+        List<String> directories = directories(result);
+        ProtectionPlanText.of(result, directories).forEach(text.out()::println);
+        if (!dryRun) {
+            text.out().println();
+            if (!yes) {
+                Confirmation.require(text, "nothing has changed");
+            }
+            result = request(stack, false);
+            for (String directory : directories) {
+                text.out().println("Copying " + directory + " into a volume.");
+                text.out().flush();
+                result = api().call(StackProtectionRoutes.CONVERT
+                        .at(stack)
+                        .withBody(new ProtectionRequest.Conversion(directory)));
+            }
+            if (!detach) {
+                result = await(text, result, !directories.isEmpty());
+            }
+        }
+        if (format.isJson()) {
+            terminal.printJson(result);
+        }
+        return 0;
+    }
+
+    private ApiClient api() {
+        return target.daemon().api();
+    }
+
+    private ProtectionDetails request(String stack, boolean plan) throws IOException {
+        ProtectionRequest.Query query = new ProtectionRequest.Query(plan);
+        return off
+                ? api().call(StackProtectionRoutes.DISABLE.at(stack).withQuery(query))
+                : api().call(StackProtectionRoutes.ENABLE
+                        .at(stack)
+                        .withQuery(query)
+                        .withBody(options.request(method)));
+    }
+
+    /** Returns the host paths that are still to be converted. */
+    private List<String> directories(ProtectionDetails plan) throws IOException {
+        Set<String> paths = new LinkedHashSet<>();
+        for (String argument : convert) {
+            String given = new VolumeNames(terminal, api()).source(argument);
+            String source = given.startsWith("/") ? MountLabels.normalized(given) : given;
+            if (api().call(StackDataRoutes.LIST.at().withQuery(new UsedData.Query(plan.stack()))).converted().stream()
+                    .anyMatch(done ->
+                            done.hostPath().equals(source) || done.volume().equals(source))) {
+                continue;
+            }
+            ProtectionDetails.Data item = plan.data().stream()
+                    .filter(each -> each.hostPath().equals(source))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException(
+                            "cannot convert " + argument + ": it is no directory in the plan; see \"skep stack protect "
+                                    + plan.stack() + " --dry-run\""));
+            if (!item.conversionObstacle().isEmpty()) {
+                throw new IOException(printable(item.conversionObstacle()));
+            }
+            paths.add(source);
+        }
+        return List.copyOf(paths);
+    }
+
+    private ProtectionDetails await(CommandContext text, ProtectionDetails begun, boolean converted)
+            throws IOException, InterruptedException {
+        String stack = begun.stack();
+        PollLoop.OutageLimit outage = text.outageLimit("the protection");
+        StatusLines lines = new StatusLines(text);
+        ProtectionDetails last = PollLoop.every(POLL_INTERVAL)
+                .until(_ -> outage.attempt(() -> api().findOrEmpty(StackProtectionRoutes.INSPECT.at(stack)))
+                        .filter(state -> hasSettled(state, lines)));
+        if (last.enabled() == off) {
+            throw new IOException(
+                    "another command has turned the protection of stack " + stack + (off ? " on" : " off"));
+        } else if (!unfinished(last).isEmpty()) {
+            throw new IOException("the protection of stack " + stack
+                    + (off ? " is off, but some copies remain" : " is on, but some data has no second copy yet")
+                    + ":\n  " + String.join("\n  ", unfinished(last))
+                    + "\nThe cluster continues by itself when it can; see skep status.");
+        }
+        ResponseText.printWarnings(text, undecided(last));
+        if (converted || begun.data().stream().anyMatch(ProtectionDetails.Data::restarts)) {
+            VolumeTasks.awaitOrWarn(
+                    text,
+                    target.daemon(),
+                    last.data().stream().map(ProtectionDetails.Data::name).toList());
+        }
+        if (off) {
+            text.out().println("Stack " + stack + " is not protected.");
+        } else {
+            printVerdict(text, last, outage);
+        }
+        return last;
+    }
+
+    private static boolean hasSettled(ProtectionDetails state, StatusLines lines) {
+        if (state.data().stream().anyMatch(item -> !item.ready() && !item.stalled())) {
+            return lines.show(unfinished(state)).compareTo(SILENCE_MAX) > 0;
+        }
+        List<String> undecided = undecided(state);
+        return undecided.isEmpty()
+                || !unfinished(state).isEmpty()
+                || lines.show(undecided).compareTo(REPORT_DELAY) > 0;
+    }
+
+    private static List<String> undecided(ProtectionDetails state) {
+        return Stream.concat(
+                        state.uncopied().stream()
+                                .filter(ProtectionDetails.Uncopied::pending)
+                                .map(mount -> mount.source() + ": " + mount.reason()),
+                        state.data().stream()
+                                .filter(item -> state.enabled() && item.awaitsLease())
+                                .map(item -> "waiting for " + item.node() + " to reach " + item.standby()
+                                        + " on UDP port 7800, which a failover needs"))
+                .distinct()
+                .toList();
+    }
+
+    private static List<String> unfinished(ProtectionDetails state) {
+        return state.data().stream()
+                .filter(item -> !item.ready())
+                .map(item -> printable(item.source() + ": " + item.message()))
+                .distinct()
+                .toList();
+    }
+
+    private void printVerdict(CommandContext text, ProtectionDetails state, PollLoop.OutageLimit outage)
+            throws IOException, InterruptedException {
+        StatusLines lines = new StatusLines(text);
+        List<AppVerdict> verdicts = PollLoop.every(POLL_INTERVAL)
+                .until(_ -> outage.attempt(() -> api().call(BalanceRoutes.VERDICTS.at()))
+                        .map(all -> all.stream()
+                                .filter(each -> each.stack() && each.app().equals(state.stack()))
+                                .toList())
+                        .filter(own -> own.stream().allMatch(verdict -> isFinal(verdict, state, lines))));
+        text.out().println("The protection of stack " + state.stack() + " is on.");
+        for (AppVerdict verdict : verdicts) {
+            text.out().println("If a node is lost: " + verdict.describe() + ".");
+            if (!survives(verdict)) {
+                text.out().flush();
+                text.err().println("WARNING: " + printable(verdict.reason()) + "; see: skep node preview-loss");
+            }
+        }
+    }
+
+    private static boolean survives(AppVerdict verdict) {
+        return verdict.verdict() == AppVerdict.Kind.SURVIVES || verdict.verdict() == AppVerdict.Kind.SURVIVES_WITH_LOSS;
+    }
+
+    private static boolean isFinal(AppVerdict verdict, ProtectionDetails state, StatusLines lines) {
+
+        return survives(verdict)
+                || !state.obstacles().isEmpty()
+                || lines.show(List.of("checking that the app would return"))
+                                .compareTo(
+                                        verdict.verdict() == AppVerdict.Kind.UNCONFIRMED ? SILENCE_MAX : VERDICT_DELAY)
+                        > 0;
+    }
+}

@@ -1,0 +1,127 @@
+package io.skep.api.volume;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.Router;
+import io.skep.api.volume.NodeContents.PlaceOnNode;
+import io.skep.apitypes.volume.ProtectionDetails;
+import io.skep.apitypes.volume.ProtectionRequest;
+import io.skep.apitypes.volume.StackProtectionRoutes;
+import io.skep.common.MountLabels;
+import io.skep.control.protect.ProtectionCommands;
+import io.skep.control.protect.ProtectionOptions;
+import io.skep.control.protect.ProtectionScope;
+import io.skep.control.protect.ProtectionTrial;
+import io.skep.manager.ClusterAccess;
+import io.skep.manager.RandomIds;
+import io.skep.store.ClusterState;
+import io.skep.wire.ChangeStackProtection;
+import io.skep.wire.Command;
+import io.skep.wire.DataMeasurement;
+import io.skep.wire.ProtectionSettings;
+import io.skep.wire.VolumeRecord;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** {@code /skep/stacks/{name}/protection}. A Skep extension. */
+final class StackProtectionEndpoints {
+    private final ClusterProvider clusterProvider;
+    private final VolumeSurveyor surveyor;
+
+    StackProtectionEndpoints(ClusterProvider clusterProvider, VolumeSurveyor surveyor) {
+        this.clusterProvider = clusterProvider;
+        this.surveyor = surveyor;
+    }
+
+    void addTo(Router router) {
+        router.add(StackProtectionRoutes.INSPECT, call -> {
+            ClusterState state = clusterProvider.cluster().read();
+            var _ = ProtectionCommands.require(state, call.path("name"));
+            return describe(state, call.path("name"));
+        });
+        router.add(
+                StackProtectionRoutes.ENABLE,
+                call -> enable(
+                        call.path("name"), call.body(), call.strictQuery().dryRun()));
+        router.add(
+                StackProtectionRoutes.DISABLE,
+                call -> change(
+                        Command.newBuilder()
+                                .setChangeStackProtection(ChangeStackProtection.newBuilder()
+                                        .setStack(call.path("name"))
+                                        .setDisable(true)),
+                        call.strictQuery().dryRun()));
+        router.add(StackProtectionRoutes.CONVERT, call -> {
+            DirectoryConverter.run(
+                    clusterProvider.cluster(),
+                    call.path("name"),
+                    MountLabels.normalized(call.body().hostPath()));
+            return describe(clusterProvider.cluster().localState(), call.path("name"));
+        });
+    }
+
+    static ProtectionSettings with(ProtectionSettings present, ProtectionRequest request) {
+        ProtectionSettings.Builder settings = present.toBuilder();
+        ProtectionOptions.set(settings, "method", request.method());
+        ProtectionOptions.set(settings, "every", request.every());
+        ProtectionOptions.set(settings, "standby", request.standby());
+        ProtectionOptions.set(settings, "standby-dir", request.standbyDir());
+        ProtectionOptions.set(settings, "accept-loss", request.acceptLoss());
+        return settings.build();
+    }
+
+    private ProtectionDetails enable(String stack, ProtectionRequest request, boolean dryRun)
+            throws InterruptedException {
+        ProtectionSettings settings = with(
+                ProtectionCommands.require(clusterProvider.cluster().read(), stack)
+                        .getSettings(),
+                request);
+        return change(
+                surveyor.forProtection(stack)
+                        .addTo(Command.newBuilder())
+                        .setChangeStackProtection(ChangeStackProtection.newBuilder()
+                                .setStack(stack)
+                                .setEnable(settings)),
+                dryRun);
+    }
+
+    private ProtectionDetails change(Command.Builder change, boolean dryRun) throws InterruptedException {
+        ClusterAccess cluster = clusterProvider.cluster();
+        Command command = change.setRequestId(UUID.randomUUID().toString()).build();
+        if (dryRun) {
+            return plan(cluster, command);
+        }
+        var _ = cluster.execute(command);
+        ProtectionSurveyor.run(cluster);
+        return describe(cluster.localState(), command.getChangeStackProtection().getStack());
+    }
+
+    private static ProtectionDetails plan(ClusterAccess cluster, Command command) throws InterruptedException {
+        String stack = command.getChangeStackProtection().getStack();
+        // For the feature gate.
+        var _ = cluster.dryRun(cluster.now()).execute(command);
+        ProtectionTrial trial = new ProtectionTrial(cluster.read(), cluster.now(), new RandomIds());
+        ClusterState state = trial.run(command);
+        if (command.getChangeStackProtection().hasDisable()) {
+            return new ProtectionReport(state, stack).describe(Map.of());
+        }
+        List<VolumeRecord> volumes = ProtectionScope.of(state, stack).volumes(state);
+        // Apart, so that a large directory cannot delay the measurements on which a choice depends.
+        Map<PlaceOnNode, DataMeasurement> found =
+                new HashMap<>(ProtectionSurveyor.measure(cluster, state, ProtectionSurveyor.unmeasured(state)));
+        ProtectionReport report = new ProtectionReport(trial.run(ProtectionSurveyor.command(volumes, found)), stack);
+        Set<PlaceOnNode> others = volumes.stream()
+                .map(PlaceOnNode::of)
+                .filter(place -> !found.containsKey(place))
+                .collect(Collectors.toSet());
+        found.putAll(NodeContents.measure(cluster, state, others, report.standbyDisks()));
+        return report.describe(found);
+    }
+
+    private static ProtectionDetails describe(ClusterState state, String stack) {
+        return new ProtectionReport(state, stack).describe(Map.of());
+    }
+}

@@ -81,6 +81,10 @@ final class PeriodicWorkers {
         };
     }
 
+    StoredCopyCheck copyCheck() {
+        return new StoredCopyCheck(directory(volumesDirectory).resolve("copies"), paths);
+    }
+
     /** Called before any operation. A restore replaces directories, and may keep their generation. */
     void before(VolumeOperation operation) {
         if (operation.hasRestoreCheckpoint() || operation.getJob().getJob().getRestore()) {

@@ -73,9 +73,8 @@ class PeriodicCopyTest {
         Path file = Files.writeString(lab.state().resolve("compose.yaml"), PROJECT);
         shell(
                 home,
-                "mkdir -p album/photos; cd album; cp " + file + " .; echo dark >settings; echo beach >photos/first;"
-                        + " DOCKER_HOST=" + manager.socket() + " " + System.getProperty("skep.home")
-                        + "/bin/skep compose up -d --wait");
+                "mkdir -p album/photos; cd album; cp " + file + " .; echo dark >settings; echo beach >photos/first");
+        composeUp("");
     }
 
     @AfterEach
@@ -99,9 +98,11 @@ class PeriodicCopyTest {
         home.powerOn();
         boot(home);
         Await.untilPrints(() -> manager.skep("volume", "inspect", projects + "/album/photos"), "third");
+        composeUp("--force-recreate");
         assertThat(home.docker("ps", "-q").expect()).isEmpty();
         inTask(standby, "echo away >/photos/fourth; echo away >/db/note");
         manager.skep("stack", "failback", "album").expect();
+        composeUp("");
 
         assertThat(inTask(home, "cat /db/note")).isEqualTo("away");
         assertThat(shell(home, "cat album/photos/fourth album/photos.replaced-*/third"))
@@ -188,6 +189,13 @@ class PeriodicCopyTest {
                 "mkdir -p %1$s; mount --bind %1$s $PWD"
                         .formatted(host.directory().resolve("data/projects")));
         host.startWithContainers(List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"));
+    }
+
+    private void composeUp(String options) {
+        shell(
+                home,
+                "cd album; DOCKER_HOST=" + manager.socket() + " " + System.getProperty("skep.home")
+                        + "/bin/skep compose up -d --wait " + options);
     }
 
     private void protect(String... options) {

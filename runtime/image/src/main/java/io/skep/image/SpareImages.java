@@ -93,8 +93,11 @@ public final class SpareImages {
         }
     }
 
-    private static boolean wasInRegistry(ResolvedImage image, Reference name) {
-        return image.digests().stream().anyMatch(digest -> digest.startsWith(name.familiarRepository() + "@"));
+    private boolean wasInRegistry(ResolvedImage image, Reference name) {
+        return store.name(name.canonical())
+                        .filter(named -> ImageOrigins.naming(store, named).copied())
+                        .isEmpty()
+                && image.digests().stream().anyMatch(digest -> digest.startsWith(name.familiarRepository() + "@"));
     }
 
     /** Returns the name of the copy of one version of an image. */

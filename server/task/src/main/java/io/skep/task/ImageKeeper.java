@@ -42,6 +42,7 @@ final class ImageKeeper {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RETRY_PERIOD = Duration.ofSeconds(30);
     private static final Duration REGISTRY_PERIOD = Duration.ofMinutes(10);
+    private static final Duration UNUSED_REGISTRY_PERIOD = Duration.ofHours(1);
     private static final long RESERVE_BYTES = 1L << 30;
 
     /** An image is stored both compressed and unpacked. */
@@ -157,12 +158,14 @@ final class ImageKeeper {
         try {
             for (long start = System.nanoTime(); !hasPassed(REGISTRY_PERIOD, start); ) {
                 news.drainPermits();
-                List<ImageDuty> duties = NeededImagesGrpc.newBlockingStub(connection.channel())
-                        .withDeadlineAfter(TIMEOUT)
-                        .duties(ListNeededImagesRequest.getDefaultInstance())
-                        .getDutiesList();
+                List<ImageDuty> duties = duties(connection);
+                if (stored.getCreatedNamesCount() > 0 && !surveyed.contains(duties)) {
+                    // This call makes the manager catch up. One that lags could make the node give up the last copy.
+                    var _ = needed(connection);
+                    duties = duties(connection);
+                }
                 if (!duties.isEmpty() || held().getImagesCount() + stored.getCreatedNamesCount() > 0) {
-                    pass(duties, managers);
+                    pass(duties, connection);
                 }
                 // Many containers may start at once.
                 Thread.sleep(PERIOD.dividedBy(10));
@@ -173,11 +176,25 @@ final class ImageKeeper {
         }
     }
 
+    private static List<ImageDuty> duties(Connection manager) {
+        return NeededImagesGrpc.newBlockingStub(manager.channel())
+                .withDeadlineAfter(TIMEOUT)
+                .duties(ListNeededImagesRequest.getDefaultInstance())
+                .getDutiesList();
+    }
+
+    private static List<String> needed(Connection manager) {
+        return NeededImagesGrpc.newBlockingStub(manager.channel())
+                .withDeadlineAfter(TIMEOUT)
+                .list(ListNeededImagesRequest.getDefaultInstance())
+                .getImagesList();
+    }
+
     private static boolean hasPassed(Duration time, long sinceNanos) {
         return System.nanoTime() - sinceNanos >= time.toNanos();
     }
 
-    private void pass(List<ImageDuty> duties, ManagerConnector managers) throws IOException, InterruptedException {
+    private void pass(List<ImageDuty> duties, Connection manager) throws InterruptedException {
         List<Object> inputs = List.of(duties, images.get().revision());
         if (inputs.equals(surveyed) && !hasPassed(RETRY_PERIOD, surveyedNanos)) {
             return;
@@ -196,7 +213,7 @@ final class ImageKeeper {
             }
         }
         if (!inputs.equals(surveyed)) {
-            release(managers);
+            release(manager);
         }
         surveyed = inputs;
         surveyedNanos = System.nanoTime();
@@ -261,13 +278,13 @@ final class ImageKeeper {
 
     private boolean isPullable(ImageDuty duty, SpareImages.Stored own, Map<Question, Answer> earlier)
             throws InterruptedException {
-        if (!duty.getCheckRegistry()
-                && stored.getCreatedNamesList().contains(SpareImages.nameOf(duty.getReference(), own.digest()))) {
+        if (stored.getCreatedNamesList().contains(SpareImages.nameOf(duty.getReference(), own.digest()))) {
             return false;
         }
         Question question = new Question(duty.getReference(), own.digest(), duty.getRegistryAuth());
         Answer answer = earlier.get(question);
-        if (answer == null || hasPassed(REGISTRY_PERIOD, answer.nanos())) {
+        if (answer == null
+                || hasPassed(duty.getCheckRegistry() ? REGISTRY_PERIOD : UNUSED_REGISTRY_PERIOD, answer.nanos())) {
             Source source = images.get().check(duty.getReference(), duty.getRegistryAuth());
             // A short outage of the network must not copy every image.
             boolean excused = source == Source.UNREACHABLE && answer != null && answer.source() == Source.PULLABLE;
@@ -299,7 +316,7 @@ final class ImageKeeper {
     /**
      * Removes the copies that neither a service nor a rollback needs. An older build stays until the next has arrived.
      */
-    private void release(ManagerConnector managers) throws IOException {
+    private void release(Connection manager) {
         List<String> unused = new ArrayList<>(stored.getCreatedNamesList());
         unused.removeAll(heldNames());
         if (unused.isEmpty()
@@ -307,7 +324,7 @@ final class ImageKeeper {
                         .anyMatch(image -> !image.getError().isEmpty())) {
             return;
         }
-        List<String> needed = ServiceImageQuery.run(managers, List.of()).needed();
+        List<String> needed = needed(manager);
         List<String> left = new ArrayList<>(stored.getCreatedNamesList());
         if (left.removeIf(name -> unused.contains(name) && images.get().release(name, needed))) {
             store(stored.toBuilder().clearCreatedNames().addAllCreatedNames(left));

@@ -56,7 +56,7 @@ final class ReplicationFindings {
         return switch (drawback) {
             case NO_MODULE -> FindingCode.HOST_DRBD_MISSING;
             case OTHER_MODULE -> FindingCode.HOST_DRBD_VERSION;
-            case LARGE_PAGES, NO_DEVICE -> FindingCode.HOST_DRBD_MISSING;
+            case LARGE_PAGES, NO_DEVICE -> FindingCode.HOST_DRBD_UNUSABLE;
             case NO_TOOLS -> FindingCode.HOST_DRBD_TOOLS_MISSING;
             case SD_CARD -> FindingCode.HOST_REPLICAS_ON_SD_CARD;
             case WIFI -> FindingCode.HOST_REPLICAS_OVER_WIFI;

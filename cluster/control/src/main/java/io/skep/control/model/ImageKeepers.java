@@ -67,6 +67,12 @@ public final class ImageKeepers {
                 if (!duty.getCheckRegistry() && mayHaveCredentials(keeper, spec)) {
                     duty.setRegistryAuth(auth(spec));
                 }
+            } else if (version == null && !copies.isPullable()) {
+                // No copy counts, as after the removal of the manager that built it. This one may be the last.
+                Stream.ofNullable(state.nodes().get(nodeId))
+                        .flatMap(node -> ImageCopies.reported(node, reference))
+                        .filter(image -> image.getError().isEmpty())
+                        .forEachOrdered(duty::setKeep);
             }
             duties.add(duty.build());
         });

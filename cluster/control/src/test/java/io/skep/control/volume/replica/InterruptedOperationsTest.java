@@ -18,8 +18,10 @@ import io.skep.wire.Command;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.PeriodicOrder;
 import io.skep.wire.ReplicaOrder.Role;
 import io.skep.wire.ReplicaReport.Event;
+import io.skep.wire.ReportSessions;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
@@ -32,6 +34,7 @@ import io.skep.wire.VolumeReport.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +100,57 @@ final class InterruptedOperationsTest {
 
         assertThat(restored).containsExactly("b data", "b wal");
         assertRunsOnStandby("old");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"new, STARTING", "broken, RESTORING"})
+    void aPeriodicCopyStandsInForTheCopyOfTheUpdate(String image, Phase phase) {
+        PeriodicCluster periodic = copyPeriodically("wal");
+        start(image);
+        reach(phase);
+        var _ = periodic.rejection("wal", change -> change.setCopyNow(true));
+        assertThat(periodic.operations(PeriodicOrder.Role.SEND)).isEmpty();
+        cluster.invariant = state ->
+                assertThat(state.tasksOfNode("b")).allMatch(task -> image(task).equals("old"));
+        cluster.setNodeState("a", NodeStatus.State.DOWN);
+        periodic.settle();
+        reach(Phase.ROLLED_BACK);
+
+        assertThat(restored).containsExactly("b data");
+        assertRunsOnStandby("old");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRollbackNeverStartsTheOldVersionOnANewerPeriodicCopy(boolean mixed) {
+        PeriodicCluster periodic = mixed ? copyPeriodically("wal") : copyPeriodically("data", "wal");
+        start("new");
+        reach(Phase.SUCCEEDED);
+        periodic.settle();
+        change(ChangeStackUpdate.newBuilder().setRollBack(ChangeStackUpdate.RollBack.getDefaultInstance()));
+        reach(Phase.RESTORING);
+        cluster.setNodeState("a", NodeStatus.State.DOWN);
+        periodic.settle();
+
+        if (mixed) {
+            assertThat(periodic.rejection("wal", change -> change.getFailOverBuilder()))
+                    .contains("may have restored its other data");
+        } else {
+            reach(Phase.ABORTED);
+            assertRunsOnStandby("new");
+        }
+    }
+
+    private PeriodicCluster copyPeriodically(String... volumes) {
+        PeriodicCluster periodic = new PeriodicCluster(nodes);
+        for (String volume : volumes) {
+            assertThat(periodic.update(volume, change -> change.setReplicate(false)))
+                    .isNull();
+        }
+        nodes.settle();
+        periodic.enable(PeriodicCluster.unattended(), volumes);
+        periodic.settle();
+        return periodic;
     }
 
     @Test
@@ -222,7 +276,7 @@ final class InterruptedOperationsTest {
 
     /** Takes the smallest steps, so that it passes no phase. */
     private void reach(Phase phase) {
-        for (int step = 0; step < 2000 && update().getPhase() != phase; step++) {
+        for (int step = 0; step < 300 && update().getPhase() != phase; step++) {
             VolumeOperation operation = UpdateOperations.of(cluster.state(), update()).stream()
                     .filter(each -> Replicas.isReady(cluster.state(), each.getNodeId())
                             && update().getPhase() != Phase.STOPPING)
@@ -231,6 +285,12 @@ final class InterruptedOperationsTest {
             if (operation != null) {
                 perform(operation);
             } else if (!cluster.agentsStep(_ -> true)) {
+                nodes.run(Command.newBuilder()
+                        .setReportSessions(ReportSessions.newBuilder()
+                                .setManagerId("m")
+                                .addAllNodeIds(Stream.of("a", "b")
+                                        .filter(id -> Replicas.isReady(cluster.state(), id))
+                                        .toList())));
                 cluster.advanceWithoutAgents(Duration.ofMillis(500));
             }
         }

@@ -48,6 +48,20 @@ public final class BackupMountPinner implements Loop {
         state.services().values().stream()
                 .filter(service -> !binds(service).isEmpty())
                 .forEach(service -> servicesToCheck.add(service.getId()));
+        // These outlast their mounts for as long as a standby takes to delete its copy.
+        state.volumes().values().stream()
+                .filter(volume -> volume.hasPeriodic() && isUnlisted(state, volume))
+                .forEach(volume -> unlistedBinds.add(volume.getName()));
+    }
+
+    private static boolean isUnlisted(ClusterState state, VolumeRecord volume) {
+        int end = volume.getHostPath().isEmpty()
+                ? -1
+                : volume.getName().lastIndexOf(BackupMounts.bindName("", volume.getHostPath()));
+        Service service =
+                end < 0 ? null : state.services().byName(volume.getName().substring(0, end));
+        return service != null
+                && binds(service).stream().noneMatch(bind -> bind.name().equals(volume.getName()));
     }
 
     private static List<NamedMount> binds(Service service) {

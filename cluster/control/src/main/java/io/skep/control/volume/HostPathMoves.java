@@ -35,7 +35,10 @@ public final class HostPathMoves {
 
     /** Returns whether the normalized path of a record is another path or lies above it. */
     private static boolean contains(VolumeRecord volume, String path) {
-        return !volume.getHostPath().isEmpty() && (path + "/").startsWith(volume.getHostPath() + "/");
+        String own = volume.getHostPath();
+        return !own.isEmpty()
+                && path.startsWith(own)
+                && (path.length() == own.length() || path.charAt(own.length()) == '/');
     }
 
     /** Returns the records of the same node whose host paths overlap with that of a record. */
@@ -89,6 +92,13 @@ public final class HostPathMoves {
 
     /** Returns which other service's files a move would replace, or null. The node sees only those that are running. */
     public static @Nullable String occupied(ClusterState state, VolumeRecord volume, Node target) {
+        // Every standby is checked often, and parsing all mounts is slow.
+        if (state.dataRecords().values().stream()
+                .filter(data -> contains(volume, data.getSource()))
+                .flatMap(data -> data.getUsesList().stream())
+                .noneMatch(use -> use.getNodeId().equals(target.getId()))) {
+            return null;
+        }
         for (Service service : state.services().values()) {
             for (Mount mount : ManagedBinds.binds(service.getSpec().getTask()).toList()) {
                 String path = MountLabels.normalized(mount.getSource());
@@ -105,6 +115,13 @@ public final class HostPathMoves {
     }
 
     private static List<Mount> mountsIn(VolumeRecord volume, Service service) {
+        // Rules out most services without parsing their mounts.
+        List<String> names = List.of(volume.getHostPath().split("/", -1));
+        if (!StackUpdates.stackOf(service).equals(volume.getStack())
+                && service.getSpec().getTask().getContainer().getMountsList().stream()
+                        .noneMatch(mount -> names.stream().allMatch(mount.getSource()::contains))) {
+            return List.of();
+        }
         return ManagedBinds.binds(service.getSpec().getTask())
                 .filter(mount -> contains(volume, MountLabels.normalized(mount.getSource()))
                         || (StackUpdates.stackOf(service).equals(volume.getStack())

@@ -6,6 +6,7 @@ import io.skep.common.ShellWords;
 import io.skep.control.activity.Holds;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
+import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.CompleteCopy;
@@ -169,6 +170,21 @@ public final class PeriodicCopies {
                         "use the copy on " + VolumeRecords.nodeName(state, standbyId(volume))
                                 + ", and lose the writes since " + time(copy(volume)),
                         failoverCommand(state, volume)));
+    }
+
+    /** Returns whether an event is only the start, progress or end of a pass, which most loops can skip. */
+    public static boolean isOnlyPass(Event<?> event) {
+        return event.before() instanceof VolumeRecord before
+                && event.after() instanceof VolumeRecord after
+                && after.hasPeriodic()
+                && withoutPasses(before).equals(withoutPasses(after));
+    }
+
+    private static VolumeRecord withoutPasses(VolumeRecord volume) {
+        return with(volume.toBuilder().clearMeta().build(), next -> {
+            next.clearPass().getSetBuilder().clearPasses().clearDue();
+            next.getCopyBuilder().clearPass().clearAsOf().clearCompletedAt().clearSizeBytes();
+        });
     }
 
     public static VolumeRecord with(VolumeRecord volume, Consumer<PeriodicState.Builder> change) {

@@ -13,6 +13,8 @@ import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Annotations;
+import io.skep.wire.DataRecord;
+import io.skep.wire.HostPathCopy;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -161,6 +163,21 @@ public final class ProjectPlacement {
                         && paths.stream().anyMatch(path -> MountLabels.overlap(path, volume.getHostPath())))
                 .map(VolumeRecord::getNodeId)
                 .findFirst()
-                .orElse(service.getLabelsOrDefault(SkepLabel.PROJECT_NODE.key(), ""));
+                .orElseGet(this::nodeWithoutRecord);
+    }
+
+    /** The record of a path may end, as with a stack's protection, after the path has left the labelled node. */
+    private String nodeWithoutRecord() {
+        String labelled = service.getLabelsOrDefault(SkepLabel.PROJECT_NODE.key(), "");
+        return paths.stream()
+                .flatMap(path -> Stream.ofNullable(state.dataRecords().get(path)))
+                .map(DataRecord::getCopiesList)
+                .filter(copies -> copies.stream()
+                        .anyMatch(copy -> copy.getStale() && copy.getNodeId().equals(labelled)))
+                .flatMap(List::stream)
+                .filter(copy -> !copy.getStale() && copy.hasState())
+                .map(HostPathCopy::getNodeId)
+                .findFirst()
+                .orElse(labelled);
     }
 }

@@ -158,7 +158,8 @@ public final class PeriodicCommands {
         VolumeGroup group = Failover.group(state, volume);
         boolean up = !Replicas.isLost(state, set.sourceId());
         FailoverRules.Obstacle obstacle = FailoverRules.obstacle(state, group, check);
-        String problem = obstacle == null ? problem(state, group, set, command, up) : obstacle.text();
+        String problem =
+                obstacle == null ? problem(state, group, set, command, up) : obstacle.text() + releaseAdvice(group, up);
         if (problem != null) {
             throw refusal("cannot fail over volume " + volume.getName() + ": " + problem);
         } else if (up) {
@@ -177,6 +178,17 @@ public final class PeriodicCommands {
                 now,
                 set,
                 PeriodicTakeover.newBuilder().setRequested(true).setSourceUp(up));
+    }
+
+    /** Data that was added just before the loss must not keep the rest from its standby for good. */
+    private static String releaseAdvice(VolumeGroup group, boolean up) {
+        List<String> uncopied = group.volumes().stream()
+                .filter(volume -> !Replicas.isReplicated(volume) && !PeriodicCopies.hasCopy(volume))
+                .map(VolumeRecord::getName)
+                .toList();
+        return up || uncopied.isEmpty() || uncopied.size() == group.volumes().size()
+                ? ""
+                : "; to go on without that data, run \"skep volume release " + String.join(" ", uncopied) + "\" first";
     }
 
     private static @Nullable String problem(

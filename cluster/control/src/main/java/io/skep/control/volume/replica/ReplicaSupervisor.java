@@ -48,9 +48,10 @@ public final class ReplicaSupervisor implements Loop {
     private final IdSource ids;
     private final MoveTargetCheck check;
     private final Set<String> names = new TreeSet<>();
+    private final PassTimer passes = new PassTimer();
     private boolean urgent = true;
     private boolean stale;
-    private boolean copying;
+
     private @Nullable Instant wake;
 
     public ReplicaSupervisor(ClusterState state, IdSource ids, MoveTargetCheck check) {
@@ -71,7 +72,13 @@ public final class ReplicaSupervisor implements Loop {
 
     @Override
     public void observe(Event<?> event, ClusterState state) {
-        if (event.kind() == Kind.VOLUME) {
+        // A pass must not outlast an operation that changes its data, however brief.
+        if (Activities.mayChange(event)) {
+            passes.markChanged();
+        }
+        if (PeriodicCopies.isOnlyPass(event)) {
+            return;
+        } else if (event.kind() == Kind.VOLUME) {
             urgent |= names.remove(event.id());
             if (event.after() instanceof VolumeRecord volume) {
                 track(volume);
@@ -83,8 +90,7 @@ public final class ReplicaSupervisor implements Loop {
         }
         Event<Node> node = event.as(Kind.NODE);
         urgent |= node != null && Nodes.affectsPlacement(node);
-        // A pass must not outlast an operation that changes its data, however brief.
-        urgent |= copying && Activities.mayChange(event);
+
         // The end of a shutdown may allow a failover.
         stale |= event.kind() == Kind.CLUSTER
                 || event.kind() == Kind.SERVICE
@@ -109,6 +115,7 @@ public final class ReplicaSupervisor implements Loop {
             var _ = isDue(now.plus(REPLAN_DELAY), now);
         }
         stale = false;
+        passes.act(transaction, now, names);
     }
 
     private void plan(Transaction transaction, Instant now) {
@@ -127,8 +134,7 @@ public final class ReplicaSupervisor implements Loop {
                 plan(transaction, now, group);
             }
         }
-        copying = records(transaction).stream()
-                .anyMatch(volume -> volume.getPeriodic().hasPass());
+        passes.markChanged();
     }
 
     private List<VolumeRecord> records(Transaction transaction) {
@@ -210,12 +216,9 @@ public final class ReplicaSupervisor implements Loop {
         set = set.in(transaction.state());
         if (set.shared().hasTakeover()) {
             Takeovers.advance(transaction, now, set, isDue);
-        } else {
-            if (Replicas.isReady(transaction.state(), set.sourceId())) {
-                new PeriodicStandby(transaction.state(), group.in(transaction.state()), set, check)
-                        .apply(transaction, now, ids, isDue);
-            }
-            PeriodicPasses.advance(transaction, now, set.in(transaction.state()), isDue);
+        } else if (Replicas.isReady(transaction.state(), set.sourceId())) {
+            new PeriodicStandby(transaction.state(), group.in(transaction.state()), set, check)
+                    .apply(transaction, now, ids, isDue);
         }
         return set.in(transaction.state());
     }
@@ -235,6 +238,6 @@ public final class ReplicaSupervisor implements Loop {
 
     @Override
     public @Nullable Instant nextWake() {
-        return wake;
+        return passes.earlier(wake);
     }
 }

@@ -96,6 +96,8 @@ public final class Standbys {
                 .thenComparing(targets.byArchitecture())
                 .thenComparing(node -> !Nodes.isAvailable(node) || StandbyChoice.isNeededForQuorum(state, node))
                 .thenComparing(targets.byDrawbacks())
+                // Data that the stack gets later may want a synchronous copy.
+                .thenComparing(node -> SyncSupport.problem(node) != null)
                 .thenComparing(node -> SyncSupport.drawback(node) != null)
                 .thenComparingLong(node -> state.volumes().values().stream()
                         .filter(volume -> PeriodicCopies.standbyId(volume).equals(node.getId()))

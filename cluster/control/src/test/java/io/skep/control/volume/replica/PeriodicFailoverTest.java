@@ -262,7 +262,7 @@ final class PeriodicFailoverTest {
         nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
         nodes.settle();
         assertThat(predicted).contains("volume data, which is not replicated");
-        assertThat(failOver()).endsWith(predicted);
+        assertThat(failOver()).contains(predicted);
     }
 
     @Test
@@ -349,9 +349,19 @@ final class PeriodicFailoverTest {
 
         nodes.cluster.setNodeState("a", NodeStatus.State.READY);
         nodes.cluster.setImage("app-id", "localhost/app:2");
+        // A deployment names the node that has the project's paths at that time.
+        nodes.replicas.update("app", spec -> spec.getAnnotationsBuilder().putLabels(SkepLabel.PROJECT_NODE.key(), "b"));
         nodes.settle();
         assertThat(nodes.replicas.nodesOf("app")).containsExactly("b");
         nodes.run(name, change -> change.setFailBack(true));
+        nodes.settle();
+        assertThat(nodes.replicas.nodesOf("app")).containsExactly("a");
+
+        nodes.replicas.update("app", spec -> spec.getAnnotationsBuilder().removeLabels(SkepLabel.DATA_MOUNTS.key()));
+        nodes.settle();
+        nodes.run(name, change -> change.setForgetKept(true));
+        assertThat(nodes.cluster.state().volumes().values()).isEmpty();
+        nodes.cluster.setImage("app-id", "localhost/app:3");
         nodes.settle();
         assertThat(nodes.replicas.nodesOf("app")).containsExactly("a");
     }

@@ -11,6 +11,7 @@ import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.CompleteCopy;
 import io.skep.wire.CopyLocation;
+import io.skep.wire.MoveVolume;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PeriodicOrder.Role;
 import io.skep.wire.PeriodicReport;
@@ -158,7 +159,12 @@ final class PeriodicPassesTest {
         assertThat(nodes.operation(Role.HOLD_LEASE).getPeriodic().getLeased()).isFalse();
         nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
         assertThat(nodes.rejection("data", change -> change.getFailOverBuilder().setSourceIsOff(true)))
-                .contains("cache has no complete copy");
+                .contains("cache has no complete copy", "skep volume release cache");
+        assertThat(nodes.update("cache", UpdateVolume.Builder::getReleaseBuilder))
+                .isNull();
+        nodes.run("data", change -> change.getFailOverBuilder().setSourceIsOff(true));
+        nodes.settle();
+        assertThat(nodes.replicas.nodesOf("db")).containsExactly("b");
     }
 
     @Test
@@ -248,6 +254,25 @@ final class PeriodicPassesTest {
                 .isEqualTo(nodes.cluster.node("c"));
         nodes.settle();
         assertThat(nodes.replicas.roles("data")).isEqualTo("a IN_SYNC c");
+    }
+
+    @Test
+    void theDataOfOneStackOnTwoNodesFormsTwoSets() {
+        nodes.replicas.deploy("redis", "pinned", "cache");
+        assertThat(nodes.update("cache", update -> update.getAdoptBuilder().setNodeId("c")))
+                .isNull();
+        protect(PeriodicCluster.unattended());
+        nodes.enable(PeriodicCluster.unattended(), "cache");
+        assertThat(nodes.operation(Role.SEND).getVolumesCount()).isOne();
+        assertThat(PeriodicCopies.otherSources(nodes.cluster.state(), "shop", "a"))
+                .containsExactly("c");
+        nodes.settle();
+
+        nodes.replicas.run(Command.newBuilder()
+                .setMoveVolume(MoveVolume.newBuilder().setName("cache").setTargetId("a")));
+        nodes.settle();
+        assertThat(nodes.roles("cache")).isEqualTo("a IN_SYNC b");
+        assertThat(nodes.operation(Role.HOLD_LEASE).getVolumesCount()).isEqualTo(3);
     }
 
     @Test

@@ -327,6 +327,7 @@ public final class AgentCore {
             return description.toBuilder()
                     .clearConditions()
                     .clearRoutes()
+                    .clearStandbyChecks()
                     .clearHeldImages()
                     .clearReplication()
                     .clearHostAddresses()

@@ -43,6 +43,7 @@ import io.skep.control.scheduler.Scheduler;
 import io.skep.control.shutdown.ShutdownSupervisor;
 import io.skep.control.update.StackUpdateSupervisor;
 import io.skep.control.update.UpdateDowntime;
+import io.skep.control.verdict.StandbyPlanner;
 import io.skep.control.volume.BackupMountPinner;
 import io.skep.control.volume.StaleCopyReaper;
 import io.skep.control.volume.SupervisedJob;
@@ -220,6 +221,7 @@ final class LoopPhases {
         return List.of(
                 new OldVersionReaper(state),
                 new TaskReaper(state, slots, restarts),
+                new StandbyPlanner(state),
                 new WaitingDeployments(),
                 new DeploymentRetries(state));
     }

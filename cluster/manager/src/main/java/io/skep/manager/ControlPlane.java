@@ -16,6 +16,7 @@ import io.skep.manager.dispatcher.ManagerList;
 import io.skep.manager.dispatcher.NeededImagesService;
 import io.skep.manager.dispatcher.NetworkAttachmentService;
 import io.skep.manager.dispatcher.SessionReporter;
+import io.skep.manager.dispatcher.StandbyTasksService;
 import io.skep.manager.dispatcher.StatusReports;
 import io.skep.manager.dispatcher.VolumeLeaseService;
 import io.skep.manager.leader.ClusterClock;
@@ -122,6 +123,7 @@ public final class ControlPlane implements AutoCloseable {
                 withAuthorization(new NetworkAttachmentService(ports.store()::state, router, ports.ids())),
                 withAuthorization(new VolumeLeaseService(router)),
                 withAuthorization(new NeededImagesService(router, ports.store()::state)),
+                withAuthorization(new StandbyTasksService(ports.store()::state)),
                 withAuthorization(new LogBrokerService(logs)),
                 withAuthorization(new LogRelayService(logs)),
                 withAuthorization(new NodeCallsService(calls)),

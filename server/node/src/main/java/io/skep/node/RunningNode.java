@@ -370,6 +370,7 @@ final class RunningNode implements AutoCloseable {
                                 .toList())
                 .setDevices(executor == null ? NodeDevices.getDefaultInstance() : executor.devices())
                 .addAllComposeProjects(executor == null ? List.of() : executor.composeProjects())
+                .addAllStandbyChecks(executor == null ? List.of() : executor.standbyChecks())
                 .setStartMillis((int) settings.startTime().toMillis())
                 .setAnswersNames(settings.lanNames() != null)
                 .setLanDomain(
@@ -503,6 +504,9 @@ final class RunningNode implements AutoCloseable {
             }
             if (message.hasNode()) {
                 HostReport.checkSubnets(message.getNode(), settings.conditions());
+                if (settings.executor() != null) {
+                    settings.executor().setStandbyDuties(message.getNode().getStandbyDutiesList());
+                }
             }
             registry.updateSettings(message.getRegistry());
             Manager local = role.manager();

@@ -23,6 +23,7 @@ import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.explain.ShutdownFindings;
 import io.skep.control.explain.StackUpdateFindings;
+import io.skep.control.verdict.ProtectionFindings;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.Cluster;
@@ -49,6 +50,7 @@ public final class ClusterFindings {
         findings.addAll(StackUpdateFindings.of(visible, now));
         findings.addAll(DataFindings.of(state, visible));
         findings.addAll(ReplicaFindings.of(state, visible));
+        findings.addAll(ProtectionFindings.of(state, visible, now));
         findings.addAll(backups(state, visible, administrator, now));
         findings.addAll(unprotectedData(state, visible, administrator));
         findings.addAll(FollowFindings.of(state, visible));
@@ -62,7 +64,7 @@ public final class ClusterFindings {
         return findings;
     }
 
-    /** Returns what an administrator's {@code skep status} shows on the leader. */
+    /** Returns what an administrator's {@code skep status} shows on the leader, without the notices of verdicts. */
     static List<Finding> onLeader(ClusterState state, List<Member> members, String leaderId, Instant now) {
         List<Finding> findings = new ArrayList<>(new ClusterStatus(state, state, members, now).findings());
         for (Node node : state.nodes().values()) {

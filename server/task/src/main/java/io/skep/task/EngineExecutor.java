@@ -37,6 +37,8 @@ import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.Secret;
+import io.skep.wire.StandbyCheck;
+import io.skep.wire.StandbyDuty;
 import io.skep.wire.Task;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -90,6 +92,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final TaskCertificates certificates;
     private final AutoCloseable subscription;
     private volatile @Nullable ManagerConnector connector;
+    private final StandbyChecker standby = new StandbyChecker(this, () -> connector);
     private volatile Consumer<RuntimeOutage> outageListener = _ -> {};
     private final AtomicLong failures = new AtomicLong();
 
@@ -267,6 +270,17 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         imageKeeper.setListener(listener);
         replicas.probe().setListener(listener);
         devices.setListener(listener);
+        standby.setListener(listener);
+    }
+
+    @Override
+    public void setStandbyDuties(List<StandbyDuty> duties) {
+        standby.setDuties(duties);
+    }
+
+    @Override
+    public List<StandbyCheck> standbyChecks() {
+        return standby.checks();
     }
 
     @Override
@@ -369,6 +383,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 Stream.concat(swarm.needed().stream(), imageKeeper.heldNames().stream())
                         .toList(),
                 swarm.registryAuths());
+    }
+
+    Stream<Task> tasks() {
+        return controllers.values().stream().map(EngineController::task);
     }
 
     void removed(String taskId) {
@@ -543,6 +561,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         replicas.takeAllDown();
         imageKeeper.leave();
         connector = null;
+        standby.setDuties(List.of());
         controllers.clear();
         attachments.setAttacher(null);
         peers.accept(ImagePeers.NONE);
@@ -556,6 +575,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         var _ = imageKeeper.stop();
         sharedVolumes.close();
         sourceLeases.close();
+        standby.setDuties(List.of());
         subscription.close();
     }
 }

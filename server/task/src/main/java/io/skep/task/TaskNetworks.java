@@ -105,6 +105,15 @@ final class TaskNetworks {
                 .toList();
     }
 
+    /** Fails if this node lacks a network from which one of a task's networks takes its configuration. */
+    void requireConfigurations(Task task) {
+        for (Network network : swarmNetworks(task)) {
+            if (!network.getSpec().getNetwork().isEmpty()) {
+                var _ = networks.get().inspect(network.getSpec().getNetwork());
+            }
+        }
+    }
+
     /** Creates a task's missing networks; one may just have been removed with its last container. */
     void ensure(Task task) {
         swarmNetworks(task).forEach(this::ensure);

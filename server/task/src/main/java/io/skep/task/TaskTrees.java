@@ -24,6 +24,7 @@ import io.skep.engine.volume.shipped.ShippedVersion;
 import io.skep.engine.volume.shipped.ShippedVolume;
 import io.skep.engine.volume.shipped.ShippedVolume.Isolation;
 import io.skep.engine.volume.shipped.VersionView;
+import io.skep.store.view.StackFileTree;
 import io.skep.wire.Task;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,6 +82,21 @@ final class TaskTrees {
 
     void setSource(FileTreeSource trees) {
         source = trees;
+    }
+
+    /** Fails unless the managers could serve the files that each new task of a service needs. */
+    void requireStored(Task task) throws IOException {
+        for (StackFileTree tree : StackFileTree.required(task.getServiceAnnotations(), task.getSpec())) {
+            requireSource().index(tree.stack(), tree.digest()).close();
+        }
+    }
+
+    private FileTreeSource requireSource() {
+        FileTreeSource trees = source;
+        if (trees == null) {
+            throw new EngineException(EngineException.Kind.UNAVAILABLE, "this node is not connected to its swarm");
+        }
+        return trees;
     }
 
     /** Fills the read-only volumes and the task's own copies. */
@@ -183,10 +199,7 @@ final class TaskTrees {
     }
 
     private void write(Task task, Container container, Shipment shipment) throws IOException {
-        FileTreeSource trees = source;
-        if (trees == null) {
-            throw new EngineException(EngineException.Kind.UNAVAILABLE, "this node is not connected to its swarm");
-        }
+        FileTreeSource trees = requireSource();
         String name = shipment.point().getName();
         Volume volume = volumes.get().require(name);
         if (!VolumeGeneration.appliesTo(volume)) {

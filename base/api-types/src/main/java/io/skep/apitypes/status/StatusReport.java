@@ -1,5 +1,6 @@
 package io.skep.apitypes.status;
 
+import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.finding.StatusEntry;
 import io.skep.apitypes.json.OmitEmpty;
 import io.skep.apitypes.volume.DataOperation;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param findings the 100 most important warnings and critical findings
  * @param more the number of others
  * @param operations the operations on data that run or wait. They do not change {@code Healthy}
+ * @param apps whether each app would survive the loss of a node. That does not change {@code Healthy}
  */
 public record StatusReport(
         boolean healthy,
@@ -31,7 +33,8 @@ public record StatusReport(
         @Nullable ServiceCounts services,
         List<StatusEntry> findings,
         int more,
-        @OmitEmpty List<DataOperation> operations) {
+        @OmitEmpty List<DataOperation> operations,
+        @OmitEmpty List<AppVerdict> apps) {
     /**
      * The Raft quorum. The counts are present only if the caller sees all managers.
      *

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 /** {@code skep node preview-loss}: shows what the loss of a node would do. */
 @Command(
         name = "preview-loss",
-        description = "Show which services would stay up, return by themselves, or wait, if a node were lost.",
+        description = "Show which services and apps would stay up, return by themselves, or wait, if a node were lost.",
         footer = "skep node preview-loss oak",
         mixinStandardHelpOptions = true)
 final class NodePreviewLossCommand implements Callable<Integer> {
@@ -88,6 +88,24 @@ final class NodePreviewLossCommand implements Callable<Integer> {
         if (rows.size() == 1) {
             terminal.out().println("  It runs no tasks.");
         } else {
+            TextTable.lines(rows).forEach(line -> terminal.out().println("  " + line));
+        }
+        printApps(loss.apps());
+    }
+
+    private void printApps(List<LossForecast.App> apps) {
+        List<List<String>> rows = new ArrayList<>(List.of(List.of("APP", "OUTCOME", "DETAIL")));
+        for (LossForecast.App app : apps) {
+            boolean promises = app.outcome() == LossForecast.AppOutcome.RETURNS
+                    || app.outcome() == LossForecast.AppOutcome.RETURNS_AFTER_COMMAND;
+            rows.add(List.of(
+                    printable(app.app()),
+                    JsonEnums.name(app.outcome()).replace('-', ' ')
+                            + (promises && !app.confirmed() ? ", not confirmed" : ""),
+                    printable(app.reason())));
+        }
+        if (!apps.isEmpty()) {
+            terminal.out().println();
             TextTable.lines(rows).forEach(line -> terminal.out().println("  " + line));
         }
     }

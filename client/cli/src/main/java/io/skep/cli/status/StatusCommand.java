@@ -2,6 +2,7 @@ package io.skep.cli.status;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.finding.StatusEntry;
 import io.skep.apitypes.status.StatusReport;
 import io.skep.apitypes.status.StatusRoutes;
@@ -64,6 +65,7 @@ public final class StatusCommand implements Callable<Integer> {
 
     static void print(StatusReport status, boolean all, PrintWriter out) {
         printSummary(status, out);
+        printApps(status.apps(), all, out);
         status.operations().stream().map(ResponseText::describeOperation).forEach(out::println);
         List<StatusEntry> findings = status.findings();
         List<StatusEntry> notices = status.notices();
@@ -118,6 +120,27 @@ public final class StatusCommand implements Callable<Integer> {
         }
         if (notices.size() > shown) {
             out.println("and " + (notices.size() - shown) + " more notices");
+        }
+    }
+
+    /** The other apps have a notice, or nothing to lose. */
+    private static void printApps(List<AppVerdict> apps, boolean all, PrintWriter out) {
+        List<AppVerdict> surviving = apps.stream()
+                .filter(app -> app.verdict() == AppVerdict.Kind.SURVIVES
+                        || app.verdict() == AppVerdict.Kind.SURVIVES_WITH_LOSS)
+                .toList();
+        int shown = all ? surviving.size() : Math.min(surviving.size(), DETAILED_MAX);
+        for (int i = 0; i < shown; i++) {
+            AppVerdict app = surviving.get(i);
+            out.println("%-11s%s %s%s"
+                    .formatted(
+                            i == 0 ? "Protected" : "",
+                            printable(app.app()),
+                            app.describe(),
+                            app.reason().isEmpty() ? "" : ": " + printable(app.reason())));
+        }
+        if (surviving.size() > shown) {
+            out.println("           and " + (surviving.size() - shown) + " more");
         }
     }
 

@@ -7,6 +7,8 @@ import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.Secret;
+import io.skep.wire.StandbyCheck;
+import io.skep.wire.StandbyDuty;
 import io.skep.wire.Task;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,8 +40,16 @@ public interface TaskExecutor {
         return List.of();
     }
 
+    /** Replaces the services that this node has to be ready to start. */
+    default void setStandbyDuties(List<StandbyDuty> duties) {}
+
+    /** Returns the latest results for those duties. */
+    default List<StandbyCheck> standbyChecks() {
+        return List.of();
+    }
+
     /**
-     * Sets the one listener that is called, on any thread, when {@link #devices} or {@link #composeProjects} has
+     * Sets the one listener that is called, on any thread, when the executor's part of the node's description has
      * changed.
      */
     default void setDescriptionListener(Runnable listener) {}

@@ -211,6 +211,20 @@ enum PlacementRule {
         }
     },
 
+    /** The preference, after the loss of a node, for one that has confirmed that it can start the task. */
+    STANDBY {
+        @Override
+        boolean mayApply(ClusterState state, NearGroups near, Task task) {
+            return StandbyPlacement.mayApply(state, task);
+        }
+
+        @Override
+        @Nullable
+        Selector selector(TaskPlacement placement) {
+            return StandbyPlacement.selector(placement.state(), placement.task());
+        }
+    },
+
     /** The preference for the node of a project whose paths are used in place. */
     PROJECT_NODE {
         @Override

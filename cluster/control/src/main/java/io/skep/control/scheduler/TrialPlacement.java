@@ -57,7 +57,7 @@ public final class TrialPlacement {
                 .toList();
     }
 
-    /** Gives a volume to another node, as a completed move or failover does. */
+    /** Gives a volume to another node, as a completed move does. */
     public void handOver(VolumeRecord volume, String nodeId) {
         VolumeRecords.activeTasks(trial.state(), volume.getName()).forEach(this::stop);
         trial.put(
@@ -73,10 +73,15 @@ public final class TrialPlacement {
 
     /** Stops tasks, and schedules the replacements that they get. */
     public void replace(List<Task> tasks) {
+        replace(tasks, true);
+    }
+
+    private void replace(List<Task> tasks, boolean planned) {
         tasks.forEach(this::stop);
         for (Task task : tasks) {
             Service service = service(task);
-            boolean moved = !VolumePlacement.of(trial.state(), task).ownerId().isEmpty();
+            boolean moved = planned
+                    && !VolumePlacement.of(trial.state(), task).ownerId().isEmpty();
             if (!TaskStates.isGlobal(service)
                     && (moved || TaskStates.isReplacedWhenEvicted(task) || NetworkModes.isCompanion(task.getSpec()))) {
                 replacements.put(task.getId(), replacement(service, task).getId());
@@ -91,6 +96,20 @@ public final class TrialPlacement {
             time = Objects.requireNonNullElse(scheduler.nextWake(), time);
             scheduler.act(trial, time);
         }
+    }
+
+    /** Does the same for the tasks of a lost node, to which their restart policy applies despite their volumes. */
+    public void replaceLost(List<Task> tasks) {
+        replace(tasks, false);
+    }
+
+    /** Lets the replacement of a task run. */
+    public void start(Task task) {
+        Task.Builder next =
+                Objects.requireNonNull(trial.state().tasks().get(replacements.getOrDefault(task.getId(), "")))
+                        .toBuilder();
+        next.getStatusBuilder().setState(TaskState.RUNNING);
+        trial.put(Kind.TASK, next.build());
     }
 
     private void stop(Task task) {

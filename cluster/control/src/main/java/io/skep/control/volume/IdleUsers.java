@@ -34,7 +34,8 @@ public final class IdleUsers {
         }
     }
 
-    private static Task nextTask(Service service, long slot) {
+    /** Returns the task that represents a slot. */
+    public static Task nextTask(Service service, long slot) {
         return Task.newBuilder()
                 .setId(service.getId() + "." + slot)
                 .setServiceId(service.getId())
@@ -79,7 +80,9 @@ public final class IdleUsers {
     public VolumeGroup failoverGroup(VolumeGroup.Finder finder, VolumeRecord volume) {
         VolumeGroup needed = finder.of(List.of(volume));
         VolumeGroup whole = extend(finder, needed);
-        return whole.tasks().isEmpty() || whole.volumes().stream().allMatch(Replicas::isReplicated) ? whole : needed;
+        return whole.tasks().isEmpty() || whole.volumes().stream().allMatch(PeriodicCopies::usesStandby)
+                ? whole
+                : needed;
     }
 
     private VolumeGroup extend(VolumeGroup.Finder finder, VolumeGroup needed) {

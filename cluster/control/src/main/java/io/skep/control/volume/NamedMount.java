@@ -84,7 +84,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         return mayHaveAny(task.getSpec(), task.getServiceAnnotations());
     }
 
-    static boolean mayHaveAny(Service service) {
+    public static boolean mayHaveAny(Service service) {
         return service.getProtectedMountsCount() > 0
                 || mayHaveAny(service.getSpec().getTask(), service.getSpec().getAnnotations());
     }

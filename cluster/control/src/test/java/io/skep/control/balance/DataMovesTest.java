@@ -2,6 +2,7 @@ package io.skep.control.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.balance.LossForecast;
 import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.SharedVolumeTerms;
@@ -12,6 +13,7 @@ import io.skep.control.activity.ActivityKind;
 import io.skep.control.activity.ActivityLeases;
 import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.model.TaskStates;
+import io.skep.control.verdict.LossPreview;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.replica.ReplicatedCluster;
@@ -216,7 +218,7 @@ final class DataMovesTest {
                 .addAnonymousVolumesBuilder()
                 .setTarget("/image");
         cluster.change(transaction -> transaction.put(Kind.TASK, task.build()));
-        assertThat(previewLoss("db").outcome()).isEqualTo(LossPreview.Outcome.RETURNS_WITHOUT_DATA);
+        assertThat(previewLoss("db").outcome()).isEqualTo(LossForecast.Outcome.RETURNS_WITHOUT_DATA);
         assertThat(RebalancePlanner.plan(cluster.state(), Set.of()).skipped()).containsKey("db");
 
         endTasks("db", stopped);
@@ -318,7 +320,7 @@ final class DataMovesTest {
         return DrainPreviewer.preview(cluster.state(), cluster.node("a"), cluster.world.now());
     }
 
-    private LossPreview.ServiceOutcome previewLoss(String service) {
+    private LossForecast.Service previewLoss(String service) {
         return LossPreview.of(cluster.state(), cluster.node("a"), cluster.world.now()).services().stream()
                 .filter(each -> each.service().equals(service))
                 .findFirst()

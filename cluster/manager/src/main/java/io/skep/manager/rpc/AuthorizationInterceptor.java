@@ -18,6 +18,7 @@ import io.skep.wire.NeededImagesGrpc;
 import io.skep.wire.NodeCAGrpc;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.ResourceAllocatorGrpc;
+import io.skep.wire.StandbyTasksGrpc;
 import io.skep.wire.VolumeLeasesGrpc;
 import io.skep.wire.VolumeWorkGrpc;
 import java.util.Set;
@@ -48,6 +49,7 @@ public final class AuthorizationInterceptor implements ServerInterceptor {
             NodeCallsGrpc.SERVICE_NAME,
             VolumeLeasesGrpc.SERVICE_NAME,
             ResourceAllocatorGrpc.SERVICE_NAME,
+            StandbyTasksGrpc.SERVICE_NAME,
             VolumeWorkGrpc.SERVICE_NAME);
     /** The most frequent method reads the caller from the call attributes, and needs no context. */
     private static final String WITHOUT_CONTEXT =

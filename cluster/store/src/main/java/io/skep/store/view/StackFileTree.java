@@ -65,12 +65,17 @@ public record StackFileTree(String stack, String digest) {
     public static Set<StackFileTree> required(ClusterState state) {
         Set<StackFileTree> trees = new TreeSet<>(ORDER);
         for (Service service : state.services().values()) {
-            for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
-                add(
-                        trees,
-                        service.getSpec().getAnnotations(),
-                        mount.getVolumeOptions().getLabelsOrDefault(SkepLabel.FILES.key(), ""));
-            }
+            trees.addAll(required(
+                    service.getSpec().getAnnotations(), service.getSpec().getTask()));
+        }
+        return trees;
+    }
+
+    /** Returns those of one service. */
+    public static Set<StackFileTree> required(Annotations service, TaskSpec task) {
+        Set<StackFileTree> trees = new TreeSet<>(ORDER);
+        for (Mount mount : task.getContainer().getMountsList()) {
+            add(trees, service, mount.getVolumeOptions().getLabelsOrDefault(SkepLabel.FILES.key(), ""));
         }
         return trees;
     }

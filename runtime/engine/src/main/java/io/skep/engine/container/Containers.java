@@ -21,6 +21,7 @@ import io.skep.engine.volume.ImageMounts;
 import io.skep.image.ImageSource;
 import io.skep.image.ImageSource.Image;
 import io.skep.image.ImageUsers;
+import io.skep.image.oci.OciPlatform;
 import io.skep.linux.HostMachine;
 import io.skep.network.LegacyLink;
 import io.skep.network.LocalNetwork;
@@ -295,10 +296,7 @@ public final class Containers {
                 throw EngineException.invalid("invalid environment variable: " + variable);
             }
         }
-        if (host.getInit()) {
-            var _ = context.host().requireInit();
-        }
-        context.runtimes().check(host.getRuntime());
+        requirePrograms(host);
         if (context.runtimes().emulatesNvidia(host.getRuntime())) {
             host = NvidiaRuntime.withGpus(host, config.getEnvList(), context.cdi());
         }
@@ -356,6 +354,32 @@ public final class Containers {
                 discard(id, log);
             }
         }
+    }
+
+    /** Returns the ID of an image, after unpacking it if necessary. Fails unless it is stored for this host's CPU. */
+    public String requireRunnable(String reference) {
+        Image image = images.require(reference, "");
+        if (OciPlatform.host().distance(OciPlatform.parse(image.platform()), true) == OciPlatform.UNUSABLE) {
+            throw EngineException.invalid(
+                    "image " + reference + " is for " + image.platform() + ", not for " + OciPlatform.host());
+        }
+        return image.id();
+    }
+
+    /** Fails if this host lacks the runtime or the init process that a container would need. */
+    public void requireSupported(HostConfig request) {
+        requirePrograms(ContainerConfigMerger.hostConfig(
+                request,
+                defaults,
+                context.host().unifiedCgroups(),
+                context.runtimes().defaultName()));
+    }
+
+    private void requirePrograms(HostConfig host) {
+        if (host.getInit()) {
+            var _ = context.host().requireInit();
+        }
+        context.runtimes().check(host.getRuntime());
     }
 
     /** Fails as UNAVAILABLE while one of the {@code Mounts} lies in a shared file system that is not mounted. */

@@ -72,6 +72,7 @@ public final class RoutePermissions {
                 "GET /skep/secrets/{name}/versions",
                 "GET /skep/configs/{name}/versions",
                 "GET /skep/status",
+                "GET /skep/verdicts",
                 "GET /skep/proxy",
                 "GET /skep/proxy/ca",
                 "GET /skep/updates",

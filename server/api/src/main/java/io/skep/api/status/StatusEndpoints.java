@@ -3,6 +3,8 @@ package io.skep.api.status;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.api.json.ActivityJson;
+import io.skep.apitypes.balance.AppVerdict;
+import io.skep.apitypes.balance.BalanceRoutes;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Category;
 import io.skep.apitypes.finding.Finding.Severity;
@@ -21,6 +23,7 @@ import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.model.Nodes;
+import io.skep.control.verdict.Verdicts;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ConditionReports;
 import io.skep.node.SwarmNode;
@@ -45,7 +48,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /skep/status}: what needs attention, each finding with its fix. It reads only this node's memory, so it
- * responds at once without a quorum. A node that is not a manager reports on itself.
+ * responds at once without a quorum. A node that is not a manager reports on itself. Also serves
+ * {@code /skep/verdicts}.
  */
 public final class StatusEndpoints {
     private static final int FINDINGS_MAX = 100;
@@ -79,6 +83,22 @@ public final class StatusEndpoints {
 
     public void addTo(Router router) {
         router.add(StatusRoutes.STATUS, _ -> status());
+        router.add(BalanceRoutes.VERDICTS, _ -> {
+            ClusterAccess cluster = new ClusterProvider(node).cluster();
+            ClusterState state = cluster.read();
+            return forCaller(state, new Verdicts(state, authorizedView.apply(state), cluster.now()));
+        });
+    }
+
+    private List<AppVerdict> forCaller(ClusterState state, Verdicts verdicts) {
+        return verdicts.list().stream()
+                .map(app -> app.withExplanation(
+                        app.node(),
+                        app.reason(),
+                        app.hints().stream()
+                                .map(hint -> callerHints.apply(state, hint))
+                                .toList()))
+                .toList();
     }
 
     private StatusReport status() throws InterruptedException {
@@ -109,7 +129,14 @@ public final class StatusEndpoints {
             findings.addAll(ClusterFindings.conditions(self, ownConditions()));
         }
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
-        return report(hostname, findings, quorum(quorum, visible, status.seesAllManagers()), null, null, List.of());
+        return report(
+                hostname,
+                findings,
+                quorum(quorum, visible, status.seesAllManagers()),
+                null,
+                null,
+                List.of(),
+                List.of());
     }
 
     private static StatusReport.Quorum quorum(QuorumStatus quorum, ClusterState visible, boolean withCounts) {
@@ -157,7 +184,7 @@ public final class StatusEndpoints {
                         log));
             case ACTIVE -> {}
         }
-        return report(hostname, findings, null, null, null, List.of());
+        return report(hostname, findings, null, null, null, List.of(), List.of());
     }
 
     private StatusReport ofCluster(ClusterAccess cluster, boolean administrator) {
@@ -189,6 +216,8 @@ public final class StatusEndpoints {
             }
         }
         findings.addAll(ClusterFindings.ofFeatures(state, visible, administrator, now));
+        Verdicts verdicts = new Verdicts(state, visible, now);
+        findings.addAll(verdicts.notices());
         findings.removeIf(finding -> StackUpdateFindings.explains(visible, finding));
         findings.replaceAll(new RecentDeployments(state, visible, now)::addTo);
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
@@ -203,7 +232,8 @@ public final class StatusEndpoints {
                 quorum(QuorumStatus.of(members, state), visible, status.seesAllManagers()),
                 new StatusReport.NodeCounts(nodes.size(), ready),
                 new StatusReport.ServiceCounts(visible.services().size(), status.healthyServices(), stopped),
-                new ActivityJson(visible).all());
+                new ActivityJson(visible).all(),
+                forCaller(state, verdicts));
     }
 
     private static boolean isReady(Node node) {
@@ -220,7 +250,8 @@ public final class StatusEndpoints {
             StatusReport.@Nullable Quorum quorum,
             StatusReport.@Nullable NodeCounts nodes,
             StatusReport.@Nullable ServiceCounts services,
-            List<DataOperation> operations) {
+            List<DataOperation> operations,
+            List<AppVerdict> apps) {
         List<Finding> notices = findings.stream()
                 .filter(finding -> finding.severity() == Severity.NOTICE)
                 .toList();
@@ -239,7 +270,8 @@ public final class StatusEndpoints {
                 services,
                 first(problems),
                 Math.max(0, problems.size() - FINDINGS_MAX),
-                operations);
+                operations,
+                apps);
     }
 
     private static List<StatusEntry> first(List<Finding> findings) {

@@ -13,13 +13,13 @@ import io.skep.common.Times;
 import io.skep.control.balance.BalanceCommands;
 import io.skep.control.balance.DrainPreview;
 import io.skep.control.balance.DrainPreviewer;
-import io.skep.control.balance.LossPreview;
 import io.skep.control.balance.RebalancePlan;
 import io.skep.control.balance.RebalancePlanner;
 import io.skep.control.cluster.DownWorkerReaper;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.verdict.LossPreview;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -176,29 +176,10 @@ public final class BalanceEndpoints {
                 : List.of(ObjectLookup.find(state, Kind.NODE, reference));
         return new LossForecast(
                 Lookups.requireCluster(state).getFloatingAddress(),
-                nodes.stream().map(node -> lossOf(state, node)).toList());
-    }
-
-    private static LossForecast.Node lossOf(ClusterState state, Node node) {
-        LossPreview preview = LossPreview.of(state, node, Instant.now());
-        return new LossForecast.Node(
-                DisplayFormat.name(node),
-                node.getId(),
-                preview.keepsQuorum(),
-                preview.keepsAddress(),
-                preview.services().stream()
-                        .map(BalanceEndpoints::describeService)
+                nodes.stream()
+                        .map(node -> LossPreview.of(
+                                state, node, clusterProvider.cluster().now()))
                         .toList());
-    }
-
-    private static LossForecast.Service describeService(LossPreview.ServiceOutcome service) {
-        LossForecast.Outcome outcome = switch (service.outcome()) {
-            case WAITS -> LossForecast.Outcome.WAITS;
-            case RETURNS_WITHOUT_DATA -> LossForecast.Outcome.RETURNS_WITHOUT_DATA;
-            case RETURNS -> LossForecast.Outcome.RETURNS;
-            case STAYS_UP -> LossForecast.Outcome.STAYS_UP;
-        };
-        return new LossForecast.Service(service.service(), outcome, service.reason(), service.fix());
     }
 
     private DrainForecast previewDrain(String reference) {

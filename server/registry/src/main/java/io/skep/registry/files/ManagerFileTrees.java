@@ -6,6 +6,7 @@ import io.skep.manager.ClusterAccess;
 import io.skep.registry.files.FileTreeStore.InvalidContentException;
 import io.skep.store.ClusterState;
 import io.skep.store.view.StackFileTree;
+import io.skep.wire.Service;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,6 +18,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -113,13 +115,22 @@ public final class ManagerFileTrees {
         return store.openIndex(tree);
     }
 
-    /** Opens an index for a node. Throws {@link AccessDeniedException} unless one of its tasks uses the tree. */
+    /**
+     * Opens an index for a node. Throws {@link AccessDeniedException} unless one of its tasks or standby duties uses
+     * the tree. A standby gets the index only if two managers have the whole tree.
+     */
     public InputStream openIndexFor(String nodeId, StackFileTree tree) throws IOException {
-        authorize(nodeId, tree);
+        ClusterState state = peers.cluster().localState();
+        if (isCheckedOn(state, nodeId, tree) && !isUsedOn(state, nodeId, tree)) {
+            fetchTree(tree);
+            peers.copy(FileTreePeers.TREE, tree.stack(), tree.digest());
+        } else {
+            authorize(nodeId, tree);
+        }
         return openIndex(tree);
     }
 
-    /** Opens a part for a node, with the same authorization as {@link #openIndexFor}. */
+    /** Opens a part for a node. Throws {@link AccessDeniedException} unless one of its tasks uses the tree. */
     public InputStream openPartFor(String nodeId, StackFileTree tree, String part) throws IOException {
         authorize(nodeId, tree);
         fetchIndex(tree);
@@ -141,6 +152,15 @@ public final class ManagerFileTrees {
         } catch (CommandException e) {
             throw new IOException(e.text(), e);
         }
+    }
+
+    private static boolean isCheckedOn(ClusterState state, String nodeId, StackFileTree tree) {
+        return Stream.ofNullable(state.nodes().get(nodeId))
+                .flatMap(node -> node.getStandbyDutiesList().stream())
+                .flatMap(duty -> Stream.ofNullable(state.services().get(duty.getServiceId())))
+                .map(Service::getSpec)
+                .anyMatch(spec -> StackFileTree.required(spec.getAnnotations(), spec.getTask())
+                        .contains(tree));
     }
 
     private static boolean isUsedOn(ClusterState state, String nodeId, StackFileTree tree) {

@@ -105,7 +105,7 @@ final class TutorialFaultsTest {
         assertThat(commands(TUTORIAL, "## 6.")).contains(NEEDS_DRBD);
         assertThat(follow(terminal, "## 6."))
                 .contains("Stack blog is deployed.")
-                .containsPattern("blog_db +waits .* skep volume replicate blog_db");
+                .containsPattern("blog_db +waits .* skep stack protect blog");
 
         loseElm(hosts, terminal);
         restoreInsteadOfFailover(terminal);

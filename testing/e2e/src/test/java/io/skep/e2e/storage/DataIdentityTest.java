@@ -91,9 +91,12 @@ class DataIdentityTest {
         assertThat(inTask(worker, "shop_app", "cat /data/rows")).isEqualTo("order");
         assertThat(manager.skep("status", "--all").out())
                 .contains("path " + path + ": node " + worker.name() + " has a second copy")
-                .doesNotContain("volume shop_data");
+                .doesNotContain("volume shop_data:");
         manager.skep("volume", "rm", path, "--node", worker.name()).expect();
-        assertThat(manager.skep("status").out()).doesNotContain("NOTICE");
+        assertThat(manager.skep("status").lines())
+                .filteredOn(line -> line.startsWith("NOTICE"))
+                .hasSize(2)
+                .allMatch(line -> line.contains(": one copy: "));
         assertThat(worker.exec("cat", path + "/rows").expect()).isEqualTo("note");
     }
 

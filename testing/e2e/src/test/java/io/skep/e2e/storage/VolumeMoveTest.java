@@ -136,7 +136,7 @@ class VolumeMoveTest {
                         .expect())
                 .contains(warning);
         assertThat(client.skep("volume", "ls").expect()).doesNotContain(manager.name());
-        assertThat(client.skep("status").out()).doesNotContain("copy");
+        assertThat(client.skep("status").out()).doesNotContainPattern("(?<!one )copy");
     }
 
     @Test

@@ -27,6 +27,10 @@ function attention({ Findings, Notices = [], More = 0 }) {
   if (Findings.length === 0 && unprotected.length > 0) {
     return notice('warning', h('b', {}, `No backup protects ${plural(unprotected.length, 'mount')}.`), ' ', link('List the mounts', 'volumes'));
   }
+  const exposed = Notices.filter(({ Code }) => Code === 'app_unprotected' || Code === 'app_would_wait');
+  if (Findings.length === 0 && exposed.length > 0) {
+    return notice('warning', h('b', {}, `${plural(exposed.length, 'app')} may not survive the loss of a node.`), ' For the next steps, run skep status --all.');
+  }
   if (Findings.length === 0) {
     return cluster.loaded && !cluster.error && notice('ok', h('b', {}, 'Nothing needs attention.'));
   }

@@ -1,9 +1,10 @@
-package io.skep.control.balance;
+package io.skep.control.verdict;
 
 import static io.skep.control.volume.replica.ReplicatedCluster.manager;
 import static io.skep.control.volume.replica.ReplicatedCluster.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.balance.LossForecast;
 import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.Kind;
 import io.skep.wire.Mount;
@@ -35,7 +36,7 @@ final class LossPreviewTest {
         nodes.settle();
         assertThat(outcomes("a"))
                 .containsSubsequence(
-                        "files WAITS: volume uploads is only on this node; skep volume replicate uploads",
+                        "files WAITS: volume uploads is only on this node; skep stack protect shop",
                         "db RETURNS: on host-b, with its data; ",
                         "web STAYS_UP: 2 tasks run on other nodes; ");
         String node = nodes.nodesOf("logs").getFirst();
@@ -108,7 +109,7 @@ final class LossPreviewTest {
         assertThat(preview("a").keepsAddress()).isFalse();
     }
 
-    private LossPreview preview(String node) {
+    private LossForecast.Node preview(String node) {
         return LossPreview.of(nodes.cluster.state(), nodes.cluster.node(node), nodes.cluster.world.now());
     }
 

@@ -1,0 +1,47 @@
+package io.skep.control.scheduler;
+
+import io.skep.control.model.StandbyDuties;
+import io.skep.control.model.TaskStates;
+import io.skep.control.volume.NodeSelection;
+import io.skep.control.volume.ProtectedMounts;
+import io.skep.store.ClusterState;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Sends the replacement of a lost task to a node that has confirmed that it can start it. */
+final class StandbyPlacement {
+    private StandbyPlacement() {}
+
+    /** A node keeps its duties while it is down. */
+    static boolean mayApply(ClusterState state, Task task) {
+        if (state.volumes().size() == 0 && ProtectedMounts.choices(state).isEmpty()) {
+            return false;
+        }
+        return state.tasksOfService(task.getServiceId()).stream().anyMatch(other -> {
+            Node node = TaskStates.isDesired(other) ? null : state.nodes().get(other.getNodeId());
+            return node != null
+                    && node.getStatus().getState() == NodeStatus.State.DOWN
+                    && StandbyDuties.duty(node, task.getServiceId()) != null;
+        });
+    }
+
+    /** A service that still has a task elsewhere is spread as usual. */
+    static PlacementRule.@Nullable Selector selector(ClusterState state, Task task) {
+        Service service = state.services().get(task.getServiceId());
+        if (service == null
+                || state.tasksOfService(service.getId()).stream().anyMatch(TaskStates::isServing)
+                || !mayApply(state, task)) {
+            return null;
+        }
+        return candidateIds -> {
+            List<String> confirmed = candidateIds.stream()
+                    .filter(id -> StandbyDuties.isConfirmed(state.nodes().get(id), service))
+                    .toList();
+            return NodeSelection.of(confirmed.isEmpty() ? candidateIds : confirmed);
+        };
+    }
+}

@@ -73,7 +73,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final TaskNetworks networks;
     private final TaskVolumes volumes;
     private final TaskTrees trees;
-    private final VolumeOperator volumeOperator;
+    private final EngineVolumeOperator volumeOperator;
     private final EngineReplicas replicas;
     private final BackupPauses backupPauses;
     private final SharedVolumeAccess sharedVolumes;
@@ -435,6 +435,10 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    StoredCopyCheck copyCheck() {
+        return volumeOperator.copyCheck();
     }
 
     SourceLeases sourceLeases() {

@@ -104,6 +104,10 @@ final class EngineVolumeOperator implements VolumeOperator {
         };
     }
 
+    StoredCopyCheck copyCheck() {
+        return periodic.copyCheck();
+    }
+
     private VolumePasses passes(VolumeOperation operation, Context context) {
         return new VolumePasses(operation, context, volumes, users, claims, paths);
     }

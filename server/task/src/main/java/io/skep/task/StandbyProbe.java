@@ -137,6 +137,10 @@ final class StandbyProbe {
         executor.containers().requireMountSources(create.getHostConfig());
         executor.networks().requireConfigurations(task);
         requireFreePorts();
+        for (var mount : create.getHostConfig().getMountsList()) {
+            String source = mount.getSource();
+            executor.copyCheck().require(source.startsWith("/") ? MountLabels.normalized(source) : source);
+        }
         String treeError = shipsFiles ? trees.error() : "";
         if (treeError != null && !treeError.isEmpty()) {
             throw new IOException(treeError);

@@ -160,7 +160,10 @@ class PeriodicCopyTest {
         assertThat(copyNow().expectFailure()).contains("is not the directory that was copied before");
         shell(home, "cd album; rm -r photos; mv real photos");
 
+        copyNow().expect();
         shell(standby, "umount " + usb);
+        Await.untilContains(
+                () -> manager.skep("node", "preview-loss", home.name()).out(), "which is not mounted");
         assertThat(copyNow().expectFailure()).contains(usb + ", which is not mounted");
         shell(standby, "mount -o loop %1$s.img %1$s; fallocate -l 900M %1$s/filler".formatted(usb));
         inTask(home, "head -c 100000000 /dev/urandom >/photos/film");

@@ -119,6 +119,7 @@ class CommandTreeTest {
             "volume move",
             "volume release",
             "volume rename",
+            "volume repair",
             "volume replicate",
             "volume restore",
             "volume rm");

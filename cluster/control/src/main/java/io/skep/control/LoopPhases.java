@@ -56,6 +56,7 @@ import io.skep.control.volume.rename.OldNameReaper;
 import io.skep.control.volume.rename.SupervisedRename;
 import io.skep.control.volume.replica.ReplicaSupervisor;
 import io.skep.control.volume.replica.SupervisedConversion;
+import io.skep.control.volume.replica.SupervisedRepair;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import java.time.Instant;
@@ -163,6 +164,7 @@ final class LoopPhases {
                         new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedJob::of),
                         new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedRename::of),
                         new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedConversion::of),
+                        new ActivitySupervisor.Source<>(Kind.VOLUME, SupervisedRepair::of),
                         new ActivitySupervisor.Source<>(Kind.STACK_UPDATE, UpdateDowntime::of),
                         new ActivitySupervisor.Source<>(Kind.ACTIVITY_LEASE, ActivityLeases::supervised)));
     }

@@ -117,6 +117,8 @@ public record VolumeDetails(
         IMPORT,
         /** A conversion to or from a replicated volume. */
         CONVERSION,
+        /** The check of a replicated volume. */
+        REPAIR,
         /** A value of a newer release. */
         UNKNOWN
     }
@@ -137,13 +139,15 @@ public record VolumeDetails(
      * @param status the role of this copy
      * @param expiresAt when a stale copy is deleted automatically
      * @param size in bytes, if measured
+     * @param diskSize about how many bytes a synchronous replica takes on its node's disk
      */
     public record Copy(
             String node,
             String nodeId,
             CopyStatus status,
             @Nullable Instant expiresAt,
-            @Nullable Long size) {}
+            @Nullable Long size,
+            @Nullable Long diskSize) {}
 
     /** The role of a volume's copy. */
     public enum CopyStatus {

@@ -37,5 +37,15 @@ public final class VolumeReplicationRoutes {
     public static final ApiRoute<None, None, ReplicationDetails> FORGET_KEPT =
             ApiRoute.of("DELETE", "/skep/volumes/{name}/replication/kept").returns(ReplicationDetails.class);
 
+    /** Starts to compare the copies of a synchronously replicated volume, and to correct its file system. */
+    public static final ApiRoute<None, RepairDetails.Request, RepairDetails> REPAIR = ApiRoute.of(
+                    "POST", "/skep/volumes/{name}/repair")
+            .takes(RepairDetails.Request.class)
+            .returns(RepairDetails.class);
+
+    /** Returns the condition of such a volume, and the state of its last repair. */
+    public static final ApiRoute<None, None, RepairDetails> INSPECT_REPAIR =
+            ApiRoute.of("GET", "/skep/volumes/{name}/repair").returns(RepairDetails.class);
+
     private VolumeReplicationRoutes() {}
 }

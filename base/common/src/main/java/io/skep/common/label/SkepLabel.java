@@ -450,8 +450,8 @@ public enum SkepLabel {
             USER,
             6,
             OPERATOR,
-            "a size; default `2G`",
-            "the space that a [replicated volume](../guides/volumes.md#size) takes at least"),
+            "a size",
+            "the space that a new [replicated volume](../guides/volumes.md#size) reserves at least; without it, the volume is sparse"),
     VOLUME_WRITERS(
             "io.skep.volume.writers",
             List.of(LabelTarget.VOLUME),

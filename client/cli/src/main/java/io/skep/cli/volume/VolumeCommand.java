@@ -45,6 +45,7 @@ public final class VolumeCommand implements Runnable {
                 .addSubcommand(new VolumeReleaseCommand(terminal))
                 .addSubcommand(new VolumeRenameCommand(terminal))
                 .addSubcommand(new VolumeReplicateCommand(terminal))
+                .addSubcommand(new VolumeRepairCommand(terminal))
                 .addSubcommand(new VolumeRestoreCommand(terminal))
                 .addSubcommand(new VolumeRemoveCommand(terminal));
     }

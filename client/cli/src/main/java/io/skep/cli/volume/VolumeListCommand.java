@@ -101,7 +101,7 @@ final class VolumeListCommand implements Callable<Integer> {
             return CommandLine.ExitCode.OK;
         }
         List<List<String>> rows = new ArrayList<>();
-        rows.add(List.of("NAME", "KIND", "NODE", "STATUS", "SIZE", "SERVICES", "LAST BACKUP", "PATH"));
+        rows.add(List.of("NAME", "KIND", "NODE", "STATUS", "SIZE", "SERVICES", "LAST BACKUP", "PATH", "ON DISK"));
         for (VolumeDetails volume : response.volumes()) {
             if ("".equals(volume.nodeId()) && !Boolean.TRUE.equals(volume.ambiguous())) {
                 rows.add(row(volume, NONE, "", "unassigned", null));
@@ -115,8 +115,12 @@ final class VolumeListCommand implements Callable<Integer> {
                         null));
             }
             for (VolumeDetails.Copy copy : volume.copies()) {
-                rows.add(row(volume, copy.node(), copy.nodeId(), status(volume, copy), copy.size()));
+                rows.add(row(volume, copy.node(), copy.nodeId(), status(volume, copy), copy));
             }
+        }
+        if (rows.stream().skip(1).allMatch(row -> row.getLast().equals(NONE))) {
+            // Only replicas take more than their size.
+            rows.replaceAll(row -> row.subList(0, row.size() - 1));
         }
         TextTable.lines(rows).forEach(terminal.out()::println);
         // Not on standard output, where scripts expect one row per copy.
@@ -141,7 +145,7 @@ final class VolumeListCommand implements Callable<Integer> {
     }
 
     private static List<String> row(
-            VolumeDetails volume, String node, String nodeId, String status, @Nullable Long sizeBytes) {
+            VolumeDetails volume, String node, String nodeId, String status, VolumeDetails.@Nullable Copy copy) {
         boolean used = volume.nodeId() == null || volume.nodeId().equals(nodeId);
         ReplicationDetails replication = volume.replication();
         boolean replicated = replication != null
@@ -161,7 +165,7 @@ final class VolumeListCommand implements Callable<Integer> {
                         : replicated ? "replicated" : JsonEnums.name(volume.kind()),
                 printable(node),
                 status,
-                sizeBytes != null ? ByteSizes.format(sizeBytes) : NONE,
+                size(copy == null ? null : copy.size()),
                 used && !services.isEmpty() ? String.join(",", services) : NONE,
                 used && volume.lastBackup() != null
                         ? volume.lastBackup()
@@ -169,6 +173,11 @@ final class VolumeListCommand implements Callable<Integer> {
                                 .truncatedTo(ChronoUnit.SECONDS)
                                 .toString()
                         : NONE,
-                VolumePaths.describe(volume));
+                VolumePaths.describe(volume),
+                size(copy == null ? null : copy.diskSize()));
+    }
+
+    private static String size(@Nullable Long bytes) {
+        return bytes == null ? NONE : ByteSizes.format(bytes);
     }
 }

@@ -323,6 +323,8 @@ public final class FeatureGate {
     private static @Nullable Feature of(UpdateVolume change) {
         if (change.hasReplicate()) {
             return REPLICATION;
+        } else if (change.hasRepairFrom()) {
+            return new Feature("repairing a volume", FeatureLevel.DATA_ACTIVITIES);
         } else if (change.getPeriodic().hasEnable()) {
             return new Feature("a periodic copy", FeatureLevel.DATA_ACTIVITIES);
         } else if (change.hasRename()) {

@@ -19,6 +19,7 @@ import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.rename.VolumeRenames;
 import io.skep.control.volume.replica.PeriodicCommands;
 import io.skep.control.volume.replica.ReplicaCommands;
+import io.skep.control.volume.replica.SupervisedRepair;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -93,7 +94,9 @@ final class VolumeCommands {
             case RENAME -> {
                 return CommandResults.ofId(VolumeRenames.start(transaction, now, command.getRename(), ids));
             }
-            case REPAIR_FROM, CHANGE_NOT_SET -> throw Lookups.invalidArgument();
+            case REPAIR_FROM ->
+                SupervisedRepair.begin(transaction, require(transaction.state(), command), command.getRepairFrom());
+            case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
         }
         return CommandResults.ofId(command.getName());
     }

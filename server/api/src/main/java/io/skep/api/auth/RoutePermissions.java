@@ -262,6 +262,8 @@ public final class RoutePermissions {
                 "DELETE /skep/volumes/{name}/replication",
                 "DELETE /skep/volumes/{name}",
                 "POST /skep/volumes/{name}/adopt",
+                "POST /skep/volumes/{name}/repair",
+                "GET /skep/volumes/{name}/repair",
                 "POST /skep/volumes/{name}/import",
                 "POST /skep/volumes/{name}/import/commit",
                 "POST /skep/volumes/{name}/export",

@@ -70,6 +70,7 @@ public final class ClusterVolumeEndpoints {
         VolumeComparisonEndpoints.addToManager(router, clusterProvider, isAdministrator);
         new DataEndpoints(clusterProvider).addTo(router);
         new VolumeMoveEndpoints(clusterProvider).addTo(router);
+        new VolumeRepairEndpoints(clusterProvider).addTo(router);
         new VolumeRenameEndpoints(clusterProvider).addTo(router);
         new VolumeReplicationEndpoints(clusterProvider).addTo(router);
         new StackProtectionEndpoints(clusterProvider, surveyor).addTo(router);

@@ -9,6 +9,7 @@ import io.skep.apitypes.volume.VolumeDetails.Mount;
 import io.skep.common.Times;
 import io.skep.common.files.ShippedFiles;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.PeriodicCopies;
@@ -202,7 +203,16 @@ final class VolumeListing {
                 copy.nodeId(),
                 copy.status(),
                 expiresAt,
-                local != null && local.hasSizeBytes() ? local.getSizeBytes() : null);
+                local != null && local.hasSizeBytes() ? local.getSizeBytes() : null,
+                volume == null ? null : diskBytes(volume, copy.nodeId()));
+    }
+
+    private static @Nullable Long diskBytes(VolumeRecord volume, String nodeId) {
+        ReplicaPair pair = Replicas.pair(volume);
+        long bytes = nodeId.equals(volume.getNodeId())
+                ? pair.getPrimaryHealth().getDiskBytes()
+                : nodeId.equals(pair.getStandbyId()) ? pair.getStandbyHealth().getDiskBytes() : 0;
+        return bytes == 0 ? null : bytes;
     }
 
     private static VolumeDetails.Kind kind(VolumeRecord volume) {
@@ -238,6 +248,8 @@ final class VolumeListing {
             return HoldCode.RENAME;
         } else if (state.activityLeases().get(holder) != null) {
             return HoldCode.IMPORT;
+        } else if (RecordedActivities.hasRepair(volume)) {
+            return HoldCode.REPAIR;
         }
         return holder.equals(Replicas.pair(volume).getId()) ? HoldCode.CONVERSION : HoldCode.UNKNOWN;
     }

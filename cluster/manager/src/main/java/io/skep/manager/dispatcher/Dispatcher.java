@@ -369,7 +369,7 @@ public final class Dispatcher implements AutoCloseable {
                         session.nodeId(),
                         silent ? "node is unreachable" : "heartbeat timeout");
                 ConnectionLiveness link = session.liveness();
-                lost.onLost(session.nodeId(), link != null && !link.isOpen());
+                lost.onLost(session.nodeId(), link != null && link.hasExited());
                 session.close(mustDisconnect());
             }
         }

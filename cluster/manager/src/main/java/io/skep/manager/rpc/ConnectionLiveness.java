@@ -13,4 +13,9 @@ public interface ConnectionLiveness {
 
     /** Returns whether the connection is open, as far as this side knows. */
     boolean isOpen();
+
+    /** Returns whether the connection was closed while its peer's host responded, as when a process exits. */
+    default boolean hasExited() {
+        return !isOpen();
+    }
 }

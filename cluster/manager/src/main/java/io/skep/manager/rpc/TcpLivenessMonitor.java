@@ -82,6 +82,7 @@ public final class TcpLivenessMonitor {
         private final EpollSocketChannel channel;
         private volatile long closedNanos;
         private volatile boolean closed;
+        private volatile long lastSilenceMillis;
 
         /** The retransmission count at the last check. */
         private volatile int repetitions;
@@ -101,6 +102,12 @@ public final class TcpLivenessMonitor {
         }
 
         @Override
+        public boolean hasExited() {
+            // Otherwise this side has given up on it.
+            return closed && lastSilenceMillis < UNANSWERED_MILLIS / 2;
+        }
+
+        @Override
         public long idleNanos() {
             if (closed) {
                 return ticker.nanoTime() - closedNanos;
@@ -116,6 +123,7 @@ public final class TcpLivenessMonitor {
         private long silentMillis(EpollSocketChannel open) {
             EpollTcpInfo known = open.tcpInfo();
             long silent = Math.min(known.lastAckRecv(), known.lastDataRecv());
+            lastSilenceMillis = silent;
             if (silent < LATE_MILLIS) {
                 repetitions = 0;
                 return silent;
@@ -131,7 +139,10 @@ public final class TcpLivenessMonitor {
             repetitions = known.backoff();
             long first = known.rto() >> known.backoff();
             long repeatedMillis = TimeUnit.MICROSECONDS.toMillis(first * ((1L << answerable) - 1));
-            return Math.min(silent, LATE_MILLIS + repeatedMillis);
+            // An ICMP error undoes the backoff, and a local drop causes none, but the data is still sent once per
+            // timeout.
+            long atLeast = silent - TimeUnit.MICROSECONDS.toMillis(known.rto()) - LATE_MILLIS;
+            return Math.min(silent, Math.max(atLeast, LATE_MILLIS + repeatedMillis));
         }
     }
 }

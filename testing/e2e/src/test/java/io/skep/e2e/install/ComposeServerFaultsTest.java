@@ -245,6 +245,50 @@ final class ComposeServerFaultsTest {
         }
     }
 
+    @Test
+    void adoptsTwoServersOfWhichOneHasItsDataOnAnotherDisk() throws IOException {
+        try (ComposeServer server = new ComposeServer("srvt")) {
+            server.startLightApps("28");
+            DebianHost second = server.lab.addWithDocker(2).getFirst();
+            second.shell("""
+                    mkdir -p /srv/disk /srv/diary /usr/libexec/docker/cli-plugins
+                    ln -sf %s/usr/libexec/docker/cli-plugins/docker-compose /usr/libexec/docker/cli-plugins/
+                    mount -t tmpfs -o size=2G,mode=755 disk /srv/disk
+                    echo '{"data-root": "/srv/disk/docker"}' >/etc/docker/daemon.json
+                    systemctl restart docker
+                    docker load -i %s
+                    cd /srv/diary
+                    cat >compose.yaml <<'END'
+                    services:
+                      web: {image: "bb:1", pull_policy: never, restart: always, init: true, command: sleep 9999, volumes: [pages:/data]}
+                    volumes: {pages: }
+                    END
+                    docker compose up -d
+                    """.formatted(System.getProperty("skep.newer.docker"), server.lab.image()))
+                    .expect();
+            String append =
+                    "docker exec $(docker ps -qf name=diary) sh -c 'echo >>/data/page; stat -c %i:%s /data/page'";
+            String inode = second.shell(append).expect().replace(":1", "");
+            String packages = " --package " + DebianLab.packages();
+
+            server.lab
+                    .follow(ADOPT + " pi@srvt1 pi@srvt2" + packages, _ -> false)
+                    .expect();
+            server.assertOnSkep();
+            assertThat(nodes(server.host)).containsExactly("srvt1", "srvt2");
+            assertThat(second.shell(append).expect()).isEqualTo(inode + ":2");
+            assertThat(server.lab
+                            .follow("skep cluster plan" + packages, _ -> false)
+                            .expect())
+                    .contains("No changes.");
+
+            server.lab.follow(LEAVE + " srvt2", _ -> false).expect();
+            server.assertOnSkep();
+            assertThat(second.shell("systemctl is-active docker; " + append).lines())
+                    .containsExactly("active", inode + ":3");
+        }
+    }
+
     private static List<String> nodes(DebianHost manager) {
         return manager.dockerAsRoot("node", "ls", "--format", "{{.Hostname}}").lines();
     }

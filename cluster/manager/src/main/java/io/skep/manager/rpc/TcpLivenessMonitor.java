@@ -133,16 +133,20 @@ public final class TcpLivenessMonitor {
                 open.config().setTcpKeepIdle(PROBE_SECONDS);
                 return silent;
             }
-            // Unacknowledged data acts as the probe, but is retransmitted with exponential backoff. Only the time up to
-            // the last retransmission that could have been acknowledged counts.
             int answerable = Math.min(repetitions, known.backoff());
             repetitions = known.backoff();
-            long first = known.rto() >> known.backoff();
-            long repeatedMillis = TimeUnit.MICROSECONDS.toMillis(first * ((1L << answerable) - 1));
-            // An ICMP error undoes the backoff, and a local drop causes none, but the data is still sent once per
-            // timeout.
-            long atLeast = silent - TimeUnit.MICROSECONDS.toMillis(known.rto()) - LATE_MILLIS;
-            return Math.min(silent, Math.max(atLeast, LATE_MILLIS + repeatedMillis));
+            return provenSilenceMillis(silent, known.rto(), known.backoff(), answerable);
         }
+    }
+
+    /**
+     * Unacknowledged data acts as the probe, but is retransmitted with exponential backoff. Only the time up to the
+     * last retransmission that could have been acknowledged counts.
+     */
+    static long provenSilenceMillis(long silentMillis, long timeoutMicros, int backoff, int answerable) {
+        long repeatedMillis = TimeUnit.MICROSECONDS.toMillis((timeoutMicros >> backoff) * ((1L << answerable) - 1));
+        // An ICMP error undoes the backoff, and a local drop causes none, but the data is still sent once per timeout.
+        long atLeast = silentMillis - TimeUnit.MICROSECONDS.toMillis(timeoutMicros) - LATE_MILLIS;
+        return Math.min(silentMillis, Math.max(atLeast, LATE_MILLIS + repeatedMillis));
     }
 }

@@ -157,7 +157,7 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
             Optional<String> damage = check.get(CHECK_TIME_MAX.toMillis(), TimeUnit.MILLISECONDS);
             if (damage.isPresent()) {
                 throw new IOException("the copy has changed since its last pass: " + damage.get()
-                        + "; bring the source back, or restore a backup");
+                        + "; bring the source back, restore a backup, or copy the files from there with \"cp -a\"");
             }
         } catch (ExecutionException e) {
             throw new IOException(

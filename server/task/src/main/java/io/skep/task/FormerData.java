@@ -75,13 +75,23 @@ final class FormerData {
         if (root != null) {
             Files.walkFileTree(root, new SimpleFileVisitor<>() {
                 @Override
-                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                    FileTime changed = (FileTime) Files.getAttribute(file, "unix:ctime", LinkOption.NOFOLLOW_LINKS);
+                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                    FileTime changed;
+                    try {
+                        changed = (FileTime) Files.getAttribute(file, "unix:ctime", LinkOption.NOFOLLOW_LINKS);
+                    } catch (IOException e) {
+                        return visitFileFailed(file, e);
+                    }
                     if (changed.toInstant().isAfter(since)
                             && kept.setNewerFiles(kept.getNewerFiles() + 1).getNewerFiles() <= NAMES_MAX) {
                         kept.addNewerNames(
                                 String.valueOf(file.equals(root) ? file.getFileName() : root.relativize(file)));
                     }
+                    return FileVisitResult.CONTINUE;
+                }
+
+                @Override
+                public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure) {
                     return FileVisitResult.CONTINUE;
                 }
 

@@ -2,6 +2,7 @@ package io.skep.task;
 
 import com.google.protobuf.ByteString;
 import io.skep.agent.exec.VolumeOperator;
+import io.skep.engine.volume.WriterFence;
 import io.skep.wire.GuardRecords;
 import io.skep.wire.LeaseDatagram;
 import io.skep.wire.PeriodicOrder;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,9 +31,12 @@ import org.slf4j.LoggerFactory;
 final class LeaseGuard {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseGuard.class);
 
+    private static final Duration BOOT_GRACE = Duration.ofMinutes(2);
+
     private final RecordFile<GuardRecords> records;
     private final Duration takeoverDelay;
     private final Set<Guarded> guarded = new HashSet<>();
+    private final Set<String> heardSourceIds = ConcurrentHashMap.newKeySet();
     private @Nullable InetSocketAddress address;
     private @Nullable DatagramSocket socket;
 
@@ -45,6 +50,7 @@ final class LeaseGuard {
     }
 
     void setKey(String sourceId, ByteString key) throws IOException {
+        heardSourceIds.add(sourceId);
         records.update(known -> known.toBuilder().putLeaseKeys(sourceId, key).build());
     }
 
@@ -87,12 +93,24 @@ final class LeaseGuard {
                     && request.getSetId().equals(order.getSetId())
                     && !order.getFence()
                     && order.getEpoch() > records.get().getFencedEpochsOrDefault(order.getSetId(), -1)) {
+                heardSourceIds.add(order.getPeerId());
                 DirectLease.send(
                         open,
                         packet.getSocketAddress(),
                         key,
                         request.toBuilder().setGranted(true).build());
             }
+        }
+    }
+
+    /** After a general power cut, a source that only boots more slowly should not lose its last writes. */
+    private Duration bootGrace(String sourceId) {
+        try {
+            return heardSourceIds.contains(sourceId)
+                    ? Duration.ZERO
+                    : BOOT_GRACE.minusSeconds(WriterFence.uptimeSeconds());
+        } catch (IOException _) {
+            return Duration.ZERO;
         }
     }
 
@@ -125,6 +143,7 @@ final class LeaseGuard {
             report.getPeriodicBuilder().setEvent(PeriodicReport.Event.FENCED).setEpoch(ordered.getEpoch());
             try {
                 Thread.sleep(ordered.getLeased() ? takeoverDelay : Duration.ZERO);
+                Thread.sleep(bootGrace(ordered.getPeerId()));
                 while (!remember(ordered)) {
                     Thread.sleep(takeoverDelay);
                 }

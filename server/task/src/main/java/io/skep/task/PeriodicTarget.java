@@ -133,7 +133,8 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
         String text = "\"data\" is Skep's periodic copy of " + ClaimedPaths.title(claim)
                 + (order.getStack().isEmpty() ? "" : " of the stack " + order.getStack())
                 + " on the node " + order.getPeerName() + ".\n" + state
-                + "\nRead it or copy it with \"cp -a\", but change nothing here.\n";
+                + "\nRead it or copy it with \"cp -a\", but change nothing here.\n"
+                + "While \"staged\" exists, it may be partly updated; the next pass or a failover completes that.\n";
         AtomicFiles.write(Path.of(root.getDirectory(), "README"), text.getBytes(StandardCharsets.UTF_8));
     }
 

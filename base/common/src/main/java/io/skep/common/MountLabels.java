@@ -68,7 +68,10 @@ public final class MountLabels {
 
     /** Returns whether a normalized path is a directory or lies below it. */
     public static boolean isWithin(String path, String directory) {
-        return !directory.isEmpty() && (directory.equals("/") || (path + "/").startsWith(directory + "/"));
+        return !directory.isEmpty()
+                && (directory.equals("/")
+                        || path.equals(directory)
+                        || (path.startsWith(directory) && path.charAt(directory.length()) == '/'));
     }
 
     /** Returns whether two normalized paths have files in common. */

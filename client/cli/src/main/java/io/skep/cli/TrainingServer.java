@@ -2,6 +2,7 @@ package io.skep.cli;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.skep.apitypes.balance.BalanceRoutes;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.log.LogRoutes;
 import io.skep.apitypes.stack.DeploymentRoutes;
@@ -156,6 +157,9 @@ record TrainingServer(String host, Closeable listener) implements Closeable {
             case String _ when path.equals(LogRoutes.SEARCH.at("service:web").path()) -> LOGS;
             case "/networks", "/nodes", "/secrets", "/configs" -> "[]";
             case String _ when path.equals(DeploymentRoutes.LIST.pattern()) -> "[]";
+            case String _
+            when path.equals(BalanceRoutes.VERDICTS.pattern()) ->
+                "[{\"App\": \"web\", \"Stack\": true, \"Verdict\": \"survives\"}]";
             default -> FOR_DEPLOYMENT.getOrDefault(path, "{}");
         };
     }

@@ -11,6 +11,7 @@ import io.skep.wire.StandbyTasksGrpc;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,8 @@ import org.slf4j.LoggerFactory;
 final class StandbyChecker {
     private static final Logger LOG = LoggerFactory.getLogger(StandbyChecker.class);
     private static final Duration PERIOD = Duration.ofSeconds(10);
+    /** Keeps the load of a node with many duties constant. */
+    private static final Duration PERIOD_PER_DUTY = Duration.ofMillis(250);
     /** Collects the results of several downloads, because each report is a Raft write. */
     private static final Duration PAUSE_MIN = Duration.ofSeconds(1);
 
@@ -90,7 +93,8 @@ final class StandbyChecker {
                 }
                 Thread.sleep(PAUSE_MIN);
 
-                var _ = news.tryAcquire((complete ? PERIOD : PAUSE_MIN).toMillis(), TimeUnit.MILLISECONDS);
+                Duration period = Collections.max(List.of(PERIOD, PERIOD_PER_DUTY.multipliedBy(probes.size())));
+                var _ = news.tryAcquire((complete ? period : PAUSE_MIN).toMillis(), TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

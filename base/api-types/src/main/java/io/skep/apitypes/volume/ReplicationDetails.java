@@ -58,6 +58,8 @@ public record ReplicationDetails(
         NO_STANDBY,
         /** Its tasks also mount data that is not replicated. */
         UNREPLICATED_DATA,
+        /** Its tasks also mount data with a periodic copy, which fails over only by a command. */
+        NEEDS_COMMAND,
         /** The standby's node cannot take over its tasks. */
         STANDBY_UNFIT,
         /** It, or another volume of its tasks, has no standby that is in sync. */

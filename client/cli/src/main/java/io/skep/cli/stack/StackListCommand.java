@@ -3,7 +3,6 @@ package io.skep.cli.stack;
 import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.apitypes.balance.AppVerdict;
-import io.skep.apitypes.balance.BalanceRoutes;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
@@ -14,11 +13,9 @@ import io.skep.compose.deploy.StackListing;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -47,16 +44,10 @@ final class StackListCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         List<StackListing.Stack> stacks;
-        Map<String, AppVerdict> verdicts = new HashMap<>();
+        Map<String, AppVerdict> verdicts;
         try (StackApi api = new StackApi(daemon::connect)) {
             stacks = new StackListing(api).stacks();
-            // Older managers have none.
-            for (AppVerdict app :
-                    Objects.requireNonNullElse(api.find(BalanceRoutes.VERDICTS.at()), List.<AppVerdict>of())) {
-                if (app.stack()) {
-                    verdicts.put(app.app(), app);
-                }
-            }
+            verdicts = api.verdicts();
         }
         if (format.isJson()) {
             terminal.out()

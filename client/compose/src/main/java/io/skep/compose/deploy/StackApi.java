@@ -2,6 +2,8 @@ package io.skep.compose.deploy;
 
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.ErrorResponse;
+import io.skep.apitypes.balance.AppVerdict;
+import io.skep.apitypes.balance.BalanceRoutes;
 import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.stack.DeploymentRoutes;
@@ -16,6 +18,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The API client of {@code skep stack}. It reuses its connection, because a new one may need a TLS or ssh handshake.
@@ -45,6 +48,20 @@ public final class StackApi extends ApiClient {
         } catch (ApiStatusException e) {
             if (isUnsupported(e)) {
                 return List.of();
+            }
+            throw e;
+        }
+    }
+
+    /** Returns the verdicts of all stacks, by name; none on a manager that does not know them. */
+    public Map<String, AppVerdict> verdicts() throws IOException {
+        try {
+            return call(BalanceRoutes.VERDICTS.at()).stream()
+                    .filter(AppVerdict::stack)
+                    .collect(Collectors.toMap(AppVerdict::app, app -> app));
+        } catch (ApiStatusException e) {
+            if (isUnsupported(e) || e.status() == 404) {
+                return Map.of();
             }
             throw e;
         }

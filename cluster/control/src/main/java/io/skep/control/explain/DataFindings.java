@@ -9,6 +9,7 @@ import io.skep.common.ShellWords;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.MountData;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataRecord;
@@ -142,6 +143,9 @@ public final class DataFindings {
         Set<String> reported = new HashSet<>();
         if (volume != null) {
             reported.add(volume.getNodeId());
+            // What a periodic copy keeps has its own findings, and its own way back.
+            reported.add(volume.getPeriodic().getHomeId());
+            reported.add(PeriodicCopies.set(volume).getTarget().getNodeId());
             for (StaleCopy copy : volume.getStaleCopiesList()) {
                 // The copy that a move has left behind expires by itself.
                 if (reported.add(copy.getNodeId()) && !copy.hasExpiresAt()) {

@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.common.ByteSizes;
 import io.skep.common.ShellWords;
 import io.skep.control.volume.DataArchitecture;
@@ -70,7 +71,9 @@ public final class ReplicaFindings {
                     new Hint("until the standby is in sync, the volume would not survive its node", "skep volume ls")));
         } else if (!pair.getPrimaryError().isEmpty() || !pair.getStandbyError().isEmpty()) {
             findings.add(finding(FindingCode.REPLICATION_ERROR, Severity.WARNING, volume, status));
-        } else if (!obstacle.isEmpty() && !VolumeRecords.isReserved(volume)) {
+        } else if (!obstacle.isEmpty()
+                && !VolumeRecords.isReserved(volume)
+                && ReplicaStatus.failoverObstacleCode(state, volume) != ReplicationDetails.ObstacleCode.NEEDS_COMMAND) {
             // A cluster that is too small for a failover is no fault.
             findings.add(finding(
                     FindingCode.REPLICATION_NO_FAILOVER,

@@ -14,11 +14,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the replacement of a lost task to a node that has confirmed that it can start it. */
 final class StandbyPlacement {
+    /** The rule reads all tasks of a service for each one. A larger service does not depend on one node. */
+    private static final int TASKS_MAX = 200;
+
     private StandbyPlacement() {}
 
     /** A node keeps its duties while it is down. */
     static boolean mayApply(ClusterState state, Task task) {
-        if (state.volumes().size() == 0 && ProtectedMounts.choices(state).isEmpty()) {
+        if ((state.volumes().size() == 0 && ProtectedMounts.choices(state).isEmpty())
+                || state.tasksOfService(task.getServiceId()).size() > TASKS_MAX) {
             return false;
         }
         return state.tasksOfService(task.getServiceId()).stream().anyMatch(other -> {
@@ -33,8 +37,8 @@ final class StandbyPlacement {
     static PlacementRule.@Nullable Selector selector(ClusterState state, Task task) {
         Service service = state.services().get(task.getServiceId());
         if (service == null
-                || state.tasksOfService(service.getId()).stream().anyMatch(TaskStates::isServing)
-                || !mayApply(state, task)) {
+                || !mayApply(state, task)
+                || state.tasksOfService(service.getId()).stream().anyMatch(TaskStates::isServing)) {
             return null;
         }
         return candidateIds -> {

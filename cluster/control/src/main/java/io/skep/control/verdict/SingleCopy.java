@@ -82,11 +82,11 @@ record SingleCopy(
     /** Returns null for data that a task on another node can do without. */
     private static MountData.@Nullable Storage counted(
             ClusterState state, Service service, Task task, MountData mount) {
-        String device = mount.mount().getVolumeOptions().getDriverConfig().getOptionsOrDefault("device", "");
+
         if (mount.isDisposable(service.getSpec().getAnnotations()) || isScratch(state, service, mount)) {
             return null;
-        } else if (mount instanceof MountData.External && device.startsWith("/dev/")) {
-            return new MountData.Storage(device, MountData.Location.HOST);
+        } else if (mount instanceof MountData.External external && external.isOnDevice()) {
+            return new MountData.Storage("the device at " + mount.target(), MountData.Location.HOST);
         }
         return mount.storage(state, task);
     }

@@ -68,10 +68,8 @@ public final class StandbyTaskSpecs {
                 .clearConfigs()
                 .clearMounts();
         for (Mount mount : whole.getSpec().getContainer().getMountsList()) {
-            Mount.Builder shown = container.addMountsBuilder().mergeFrom(mount);
-            if (MountData.of(mount) instanceof MountData.External) {
-                shown.getVolumeOptionsBuilder().getDriverConfigBuilder().clearOptions();
-            }
+            container.addMounts(
+                    MountData.of(mount) instanceof MountData.External external ? external.withoutOptions() : mount);
         }
         return task;
     }

@@ -316,7 +316,22 @@ public sealed interface MountData {
     }
 
     /** A volume that a plugin, a file server or a device stores. */
-    record External(Mount mount) implements MountData {}
+    record External(Mount mount) implements MountData {
+        /** Returns whether it is on a block device, which another node does not have. */
+        public boolean isOnDevice() {
+            return mount.getVolumeOptions()
+                    .getDriverConfig()
+                    .getOptionsOrDefault("device", "")
+                    .startsWith("/dev/");
+        }
+
+        /** Returns the mount without its driver's options, which may include a password. */
+        public Mount withoutOptions() {
+            Mount.Builder plain = mount.toBuilder();
+            plain.getVolumeOptionsBuilder().getDriverConfigBuilder().clearOptions();
+            return plain.build();
+        }
+    }
 
     /** A tmpfs mount, or a volume with the option {@code type=tmpfs}. */
     record InMemory(Mount mount) implements MountData {}

@@ -203,15 +203,21 @@ public final class PeriodicCopies {
             return;
         }
         List<CopyLocation> unused = locations(before)
-                .filter(location -> locations(volume).noneMatch(location::equals)
-                        && state.nodes().get(location.getNodeId()) != null)
-                .filter(location -> state.volumes().values().stream()
-                        .filter(other -> !other.getName().equals(volume.getName()))
-                        .flatMap(PeriodicCopies::locations)
-                        .noneMatch(location::equals))
                 .distinct()
+                .filter(location -> !needs(volume, location) && state.nodes().get(location.getNodeId()) != null)
+                .filter(location -> state.volumes().values().stream()
+                        .noneMatch(other ->
+                                needs(other, location) && !other.getName().equals(volume.getName())))
                 .toList();
         transaction.put(Kind.VOLUME, with(volume, next -> next.addAllRetired(unused)));
+    }
+
+    /** A failover asks each record once for each volume, so most are ruled out by an ID alone. */
+    private static boolean needs(VolumeRecord volume, CopyLocation location) {
+        return (set(volume).getTarget().getId().equals(location.getId())
+                        || copy(volume).getLocation().getId().equals(location.getId())
+                        || volume.getPeriodic().getAbandonedCount() > 0)
+                && locations(volume).anyMatch(location::equals);
     }
 
     /** Returns the copies that a record needs. */

@@ -12,6 +12,8 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.NodeCondition;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
+import io.skep.control.explain.DataFindings;
+import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.model.Lookups;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.VolumePinner;
@@ -248,6 +250,21 @@ final class VerdictsTest {
         nodes.cluster.setNodeState("a", NodeStatus.State.READY);
         copies.settle();
         assertThat(findings()).containsExactly(FindingCode.APP_AWAY_FROM_HOME, FindingCode.FAILOVER_FILES_KEPT);
+        assertThat(DataFindings.of(state(), state())).isEmpty();
+    }
+
+    @Test
+    void aReplicatedVolumeThatWaitsForTheSameCommandIsNoFault() {
+        PeriodicCluster copies = new PeriodicCluster(nodes);
+        nodes.deploy("db", "pinned", "data", "uploads");
+        copies.enable(PeriodicCluster.manual(), "uploads");
+        assertThat(copies.update("data", update -> update.setReplicate(true))).isNull();
+        copies.settle();
+        confirm();
+
+        assertThat(verdict()).startsWith("survives after a command");
+        assertThat(ReplicaFindings.of(state(), state())).isEmpty();
+        loseAsPredicted(AppOutcome.RETURNS_AFTER_COMMAND);
     }
 
     @Test

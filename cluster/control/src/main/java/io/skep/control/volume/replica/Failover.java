@@ -166,7 +166,7 @@ public final class Failover {
             return;
         } else if (obstacle == null && manual != null) {
             obstacle = new Obstacle(
-                    ObstacleCode.UNREPLICATED_DATA,
+                    ObstacleCode.NEEDS_COMMAND,
                     "its tasks also mount data with a periodic copy, and " + manual + "; it fails over with \""
                             + PeriodicCopies.failoverCommand(state, set.first()) + "\"");
         }

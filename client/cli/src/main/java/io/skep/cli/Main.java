@@ -26,6 +26,9 @@ import io.skep.cli.node.NodeCommand;
 import io.skep.cli.node.RebalanceCommand;
 import io.skep.cli.node.SwarmCommand;
 import io.skep.cli.notify.NotifyCommand;
+import io.skep.cli.protect.StackFailbackCommand;
+import io.skep.cli.protect.StackFailoverCommand;
+import io.skep.cli.protect.StackProtectCommand;
 import io.skep.cli.proxy.ProxyCommand;
 import io.skep.cli.ps.PsCommand;
 import io.skep.cli.registry.RegistryCommand;
@@ -174,7 +177,12 @@ public final class Main implements Runnable {
         all.put("service", () -> ServiceCommand.commandLine(terminal));
         all.put("swarm", () -> SwarmCommand.commandLine(terminal));
         all.put("top", () -> new CommandLine(new TopCommand(raw)));
-        all.put("stack", () -> StackCommand.commandLine(terminal));
+        all.put(
+                "stack",
+                () -> StackCommand.commandLine(terminal)
+                        .addSubcommand(new StackProtectCommand(terminal))
+                        .addSubcommand(new StackFailoverCommand(terminal))
+                        .addSubcommand(new StackFailbackCommand(terminal)));
         all.put("update", () -> ImageUpdateCommand.commandLine(terminal));
         all.put("volume", () -> VolumeCommand.commandLine(terminal));
         all.put("why", () -> new CommandLine(new WhyCommand(terminal, ProjectOptions::reference)));

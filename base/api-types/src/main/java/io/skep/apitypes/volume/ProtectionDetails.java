@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param images the images that the standbys need
  * @param dependencies the services of other stacks that it covers
  * @param obstacles what would keep the app from returning
+ * @param needsQuorumNode whether some of its data or copies are on a node whose loss also loses the quorum
  * @param notes what else to know before relying on it
  */
 public record ProtectionDetails(
@@ -25,6 +26,7 @@ public record ProtectionDetails(
         List<Image> images,
         List<String> dependencies,
         List<String> obstacles,
+        boolean needsQuorumNode,
         List<String> notes) {
     /**
      * A volume or host path.

@@ -10,7 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** The options that name a deployed stack and its cluster. */
-final class StackTarget {
+public final class StackTarget {
     @Mixin
     private DaemonClient daemon = new DaemonClient();
 
@@ -20,7 +20,7 @@ final class StackTarget {
             description = "Name of the stack (default: the one that deploy takes from the files in this directory)")
     private @Nullable String name;
 
-    DaemonClient daemon() {
+    public DaemonClient daemon() {
         return daemon;
     }
 
@@ -28,7 +28,7 @@ final class StackTarget {
         return new StackApi(daemon::connect);
     }
 
-    String name(CommandContext terminal) throws IOException {
+    public String name(CommandContext terminal) throws IOException {
         return name != null ? name : ofDirectory(terminal);
     }
 

@@ -44,16 +44,23 @@ public final class VolumeTasks {
 
     public static void awaitOrWarn(CommandContext terminal, DaemonClient daemon, List<String> volumes)
             throws InterruptedException {
+        awaitOrWarn(terminal, daemon, volumes, List.of());
+    }
+
+    /** Also waits for services that mount none of the volumes. */
+    public static void awaitOrWarn(
+            CommandContext terminal, DaemonClient daemon, List<String> volumes, List<String> services)
+            throws InterruptedException {
         terminal.out().flush();
         new VolumeTasks(daemon.api(), InstantSource.system())
-                .await(volumes)
+                .await(volumes, services)
                 .forEach(warning -> terminal.err().println("WARNING: " + JsonFields.printable(warning)));
     }
 
     /** Returns a warning for each service that is still pending. It does not fail, because the data is in place. */
-    List<String> await(List<String> volumes) throws InterruptedException {
+    List<String> await(List<String> volumes, List<String> others) throws InterruptedException {
         try {
-            Set<String> services = new TreeSet<>();
+            Set<String> services = new TreeSet<>(others);
             for (String volume : volumes) {
                 VolumeDetails details = api.find(VolumeRoutes.INSPECT.at(volume));
                 if (details != null) {

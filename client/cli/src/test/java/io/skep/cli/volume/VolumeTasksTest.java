@@ -43,7 +43,7 @@ class VolumeTasksTest {
                         return new JsonView(List.of(Map.of("Status", Map.of("State", status[0], "Err", status[1]))));
                     }
                 };
-        return new VolumeTasks(api, () -> now).await(List.of("data"));
+        return new VolumeTasks(api, () -> now).await(List.of("data"), List.of());
     }
 
     @Test

@@ -116,6 +116,22 @@ class InPlaceMountsTest {
                 .isEqualTo(convert("app", DATA, on("oak"), DeployedStack.NONE));
     }
 
+    @Test
+    void aConvertedDirectoryIsItsVolumeWhereverTheNextCommandRuns() throws IOException {
+        UsedData.Converted converted =
+                new UsedData.Converted("app", root + "/app/data", root + "/app", "app_db", Map.of());
+        DeployedStack removed = new DeployedStack(
+                Map.of(), true, Set.of(), new DeployedStack.Earlier(Set.of(), List.of(), List.of(converted)));
+        String mounts = DATA + ", ./data/file:/f:ro";
+
+        JsonView spec = convert("app", mounts, on("oak"), removed);
+
+        assertThat(spec.list("TaskTemplate", "ContainerSpec", "Mounts"))
+                .map(mount -> mount.text("Source") + "/" + mount.text("VolumeOptions", "Subpath"))
+                .containsExactly("app_db/", "app_db/file");
+        assertThat(convert("clone", mounts, CommandSite.ELSEWHERE, removed)).isEqualTo(spec);
+    }
+
     private CommandSite on(String node) {
         return new CommandSite(node, List.of(root + "/app/inbox"), Map.of("oak", "oak", "elm", "elm"), true);
     }

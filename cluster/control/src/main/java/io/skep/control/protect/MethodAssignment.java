@@ -138,7 +138,9 @@ final class MethodAssignment {
         PeriodicSettings periodic = ProtectionOptions.periodic(state, scope.settings());
         VolumeProtection.Builder protection =
                 volume.getProtectionBuilder().setStack(scope.stack()).setStandbyId(periodic.getStandbyId());
-        if (isLabelled(volume) && !protection.getOverridden()) {
+        boolean labelUndone = volume.getReplication().getLabelled()
+                && !volume.getReplication().getWanted();
+        if (isLabelled(volume) && !labelUndone && !protection.getOverridden()) {
             turnOff(volume);
             return;
         } else if (volume.getReplication().getLabelled()

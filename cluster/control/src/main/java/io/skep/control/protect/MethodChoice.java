@@ -74,7 +74,7 @@ public record MethodChoice(Method method, String reason) {
     }
 
     /** Returns the method that suits a volume's node and its possible standbys, whatever its data. */
-    public static MethodChoice byNodes(ClusterState state, VolumeRecord volume, ProtectionSettings settings) {
+    static MethodChoice byNodes(ClusterState state, VolumeRecord volume, ProtectionSettings settings) {
         Node owner = state.nodes().get(volume.getNodeId());
         if (volume.getAmbiguous()) {
             return open("several nodes have it; choose one with \"skep volume adopt " + volume.getName()
@@ -103,9 +103,11 @@ public record MethodChoice(Method method, String reason) {
             return periodic("");
         }
         List<Node> present = standbys.stream()
-                .filter(node -> isStandbyOfStack(state, volume, node))
+                .filter(node -> isStandbyOfStack(state, volume.getStack(), owner.getId(), node))
                 .toList();
-        return between(owner, present.isEmpty() || settings.getMethod() == Method.SYNC ? standbys : present, settings);
+        boolean requested =
+                settings.getMethod() == Method.SYNC || volume.getProtection().hasConverted();
+        return between(owner, present.isEmpty() || requested ? standbys : present, settings);
     }
 
     private static MethodChoice between(Node owner, List<Node> standbys, ProtectionSettings settings) {
@@ -122,10 +124,10 @@ public record MethodChoice(Method method, String reason) {
     }
 
     /** New data follows the standby that the stack has, instead of making it copy everything to another one. */
-    private static boolean isStandbyOfStack(ClusterState state, VolumeRecord volume, Node node) {
+    static boolean isStandbyOfStack(ClusterState state, String stack, String ownerId, Node node) {
         return state.volumes().values().stream()
-                .anyMatch(other -> other.getNodeId().equals(volume.getNodeId())
-                        && other.getStack().equals(volume.getStack())
+                .anyMatch(other -> other.getNodeId().equals(ownerId)
+                        && other.getStack().equals(stack)
                         && List.of(
                                         Replicas.pair(other).getStandbyId(),
                                         other.getPeriodic()

@@ -3,6 +3,8 @@ package io.skep.control.protect;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.data.HostPathSurvey;
+import io.skep.control.model.Constraints;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.HostPathMoves;
 import io.skep.control.volume.MountData;
@@ -75,7 +77,12 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
         // A record ties the task to its node, so even disposable data has to follow.
         MountNeed found = switch (data) {
             case MountData.InMemory _, MountData.SystemFile _ -> as(Need.NOTHING, "");
-            case MountData.External _ -> external();
+            case MountData.External volume ->
+                volume.isOnDevice()
+                        ? as(
+                                Need.STAYS,
+                                "it is on a device of its node; mount that on the host, and bind a directory of it")
+                        : as(Need.NOTHING, "a driver or a file server stores it");
             case MountData.Anonymous _ ->
                 !records.isEmpty() || (data.isKeepable() && !TaskStates.isJob(service)) ? this : as(Need.NOTHING, "");
             case MountData.Named _ -> records.isEmpty() ? unpinned(state) : this;
@@ -91,10 +98,6 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
                 && !host.isRequested(service.getSpec().getAnnotations());
     }
 
-    private MountNeed external() {
-        return as(Need.NOTHING, "a driver, a device or a file server stores it");
-    }
-
     private MountNeed unpinned(ClusterState state) {
         NamedMount named = NamedMount.of(service, 1).stream()
                 .filter(each -> each.mount().equals(data.mount()))
@@ -103,7 +106,9 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
         if (named == null) {
             return as(Need.STAYS, "its name differs by node or task; use {{.Task.Slot}} in it instead");
         } else if (VolumeRecords.settings(state).getExemptList().contains(named.name())) {
-            return external();
+            return as(
+                    Need.STAYS,
+                    "it was created with a driver or options, and would be empty on a node that lacks it; declare them in the Compose file");
         }
         return named.hasSeveralWriters(service.getSpec())
                 ? as(
@@ -165,8 +170,17 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
                 .min(Comparator.comparing(copy -> !copy.getServicesList().contains(DisplayFormat.serviceName(service))))
                 .map(HostPathCopy::getNodeId)
                 .orElse("");
-        List<Node> standbys = MethodChoice.capable(state, settings, usedId);
+        List<Node> capable = MethodChoice.capable(state, settings, usedId);
+        List<Node> present = capable.stream()
+                .filter(node -> MethodChoice.isStandbyOfStack(state, StackUpdates.stackOf(service), usedId, node))
+                .toList();
+        // Several replicas that have the files on their own nodes need no standby.
+        List<Node> standbys =
+                present.isEmpty() || service.getSpec().getReplicated().getReplicas() > 1 ? capable : present;
         for (Node node : standbys) {
+            if (!Constraints.match(Constraints.of(service.getSpec().getTask().getPlacement()), node)) {
+                continue;
+            }
             if (known.getHasFilesOrDefault(node.getId(), false)
                     || copies.stream()
                             .anyMatch(copy -> copy.getNodeId().equals(node.getId())

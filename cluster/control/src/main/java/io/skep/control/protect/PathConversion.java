@@ -75,7 +75,12 @@ public record PathConversion(ConvertedPath path, String volume, List<String> rec
             }
         }
         String volume = ShippedFiles.objectName(stack, ConvertedBinds.source(path.build()));
-        MethodChoice choice = MethodChoice.byNodes(state, root, scope.settings());
+        MethodChoice choice = MethodChoice.byNodes(
+                state,
+                root.toBuilder()
+                        .setProtection(VolumeProtection.newBuilder().setConverted(path))
+                        .build(),
+                scope.settings());
         if (state.volumes().get(volume) != null) {
             throw refusal(hostPath, "volume " + volume + " exists already; rename or remove it");
         } else if (StackUpdates.isActive(state, stack)) {

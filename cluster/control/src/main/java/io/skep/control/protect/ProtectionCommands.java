@@ -116,6 +116,10 @@ public final class ProtectionCommands {
         ProtectionSettings settings = ProtectionOptions.ofLabel(value);
         String stack = StackUpdates.stackOf(after.getAnnotations());
         if (!value.equals(ProtectedMounts.choice(transaction.state(), stack).getLabel())) {
+            // With one node, the standby may have yet to join.
+            if (settings != null && transaction.state().nodes().size() > 1) {
+                ProtectionOptions.check(transaction.state(), settings);
+            }
             StackProtection.Builder choice = StackProtection.newBuilder().setLabel(value);
             store(transaction, stack, (settings == null ? choice : choice.setSettings(settings)).build());
         }

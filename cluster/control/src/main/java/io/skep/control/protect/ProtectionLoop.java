@@ -2,6 +2,8 @@ package io.skep.control.protect;
 
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -14,6 +16,7 @@ import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -54,11 +57,32 @@ public final class ProtectionLoop implements Loop {
         due = due
                 || (used
                         && switch (event.object()) {
-                            case Task task -> task.getStatus().getContainer().getAnonymousVolumesCount() > 0;
-                            case Cluster _, Service _, Node _, VolumeRecord _, DataRecord _ -> true;
+                            case Task task ->
+                                event.before() instanceof Task before
+                                        && anonymousVolumes(before) != anonymousVolumes(task);
+                            case VolumeRecord _ -> !PeriodicCopies.isOnlyPass(event);
+                            case Node _ -> !suitability(event.before()).equals(suitability(event.after()));
+                            case Cluster _, Service _, DataRecord _ -> true;
                             case StackUpdate update -> update.hasFinishedAt();
                             default -> false;
                         });
+    }
+
+    private static List<Object> suitability(@Nullable Object object) {
+        return object instanceof Node node
+                ? List.of(
+                        node.getSpec(),
+                        node.getStatus().getState(),
+                        Nodes.isAvailable(node),
+                        node.getDescription().toBuilder()
+                                .clearStandbyChecks()
+                                .clearHeldImages()
+                                .build())
+                : List.of();
+    }
+
+    private static int anonymousVolumes(Task task) {
+        return task.getStatus().getContainer().getAnonymousVolumesCount();
     }
 
     @Override

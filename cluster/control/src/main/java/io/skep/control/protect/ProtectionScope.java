@@ -4,6 +4,7 @@ import io.skep.control.dependency.DependencyStartup;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.HostPathMoves;
 import io.skep.control.volume.ProtectedMounts;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -29,17 +30,21 @@ public record ProtectionScope(
         String stack, ProtectionSettings settings, List<Service> services, List<MountNeed> mounts) {
     /** Returns the scopes of the protected stacks, by name. */
     static List<ProtectionScope> all(ClusterState state) {
+        Map<String, Set<String>> users = VolumeRecords.serviceNames(state);
         return ProtectedMounts.choices(state).keySet().stream()
                 .filter(stack -> ProtectedMounts.isProtected(state, stack))
                 .sorted()
-                .map(stack -> of(state, stack))
+                .map(stack -> of(state, stack, users))
                 .toList();
     }
 
     /** Reads all services. */
     public static ProtectionScope of(ClusterState state, String stack) {
+        return of(state, stack, VolumeRecords.serviceNames(state));
+    }
+
+    private static ProtectionScope of(ClusterState state, String stack, Map<String, Set<String>> users) {
         ProtectionSettings settings = ProtectedMounts.choice(state, stack).getSettings();
-        Map<String, Set<String>> users = VolumeRecords.serviceNames(state);
         Map<String, Service> services = new TreeMap<>();
         List<MountNeed> mounts = new ArrayList<>();
         Deque<Service> open = new ArrayDeque<>(StackUpdates.services(state, stack));
@@ -63,6 +68,18 @@ public record ProtectionScope(
             }
         }
         return new ProtectionScope(stack, settings, List.copyOf(services.values()), List.copyOf(mounts));
+    }
+
+    /** Like {@link #volumes}, with the stack's data that still has a standby although no service mounts it. */
+    public List<VolumeRecord> volumesWithUnused(ClusterState state) {
+        return Stream.concat(
+                        volumes(state).stream(),
+                        state.volumes().values().stream()
+                                .filter(volume -> volume.getStack().equals(stack)
+                                        && (volume.hasPeriodic() || Replicas.isReplicated(volume))))
+                .distinct()
+                .sorted(Comparator.comparing(VolumeRecord::getName))
+                .toList();
     }
 
     /** Returns the records of the data to copy, by name. */

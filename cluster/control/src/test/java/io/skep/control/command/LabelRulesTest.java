@@ -73,6 +73,8 @@ class LabelRulesTest {
             pid | service | host | 4 | --allow pid:host
             ports | service | 192.0.2.1:80:80 | 5 | --allow port:80
             privileged | service | true | 4 | --allow privileged
+            protect | service | true | 7 | it sets the service label io.skep.protect, which requires the admin role
+            protect.mounts | service | /data | 7 | it sets the service label io.skep.protect.mounts, which only Skep sets
             proxy.access | service | lan | 0 |
             proxy.certificate | secret | wiki.home | 0 |
             proxy.host | service | wiki.home | 0 | --allow name:wiki.home

@@ -275,6 +275,17 @@ final class StackProtectionTest {
     }
 
     @Test
+    void aLabelThatACommandHasUndoneLeavesTheChoiceToTheProtection() {
+        nodes.deploy("db", "replicated", "data");
+        nodes.run(Command.newBuilder()
+                .setUpdateVolume(UpdateVolume.newBuilder().setName("data").setReplicate(false)));
+
+        protect(Method.PERIODIC);
+
+        assertThat(volume("data").hasPeriodicWish()).isTrue();
+    }
+
+    @Test
     void aDependencyInAnotherStackIsCovered() {
         for (String name : List.of("needed", "unrelated")) {
             ServiceSpec.Builder spec = spec(name, Mount.Type.VOLUME, name);
@@ -283,7 +294,8 @@ final class StackProtectionTest {
         }
         ServiceSpec.Builder app = inPlace();
         app.getAnnotationsBuilder().putLabels(SkepLabel.DEPENDS_ON.key(), "needed");
-        create(app);
+        create(inPlace());
+        assertThat(update(app)).isNull();
 
         protect(Method.PERIODIC);
 

@@ -24,6 +24,7 @@ import io.skep.control.volume.Replicas;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.replica.Failover;
 import io.skep.control.volume.replica.Standbys;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -62,7 +63,7 @@ final class ProtectionReport {
         this.state = state;
         this.scope = ProtectionScope.of(state, stack);
         this.enabled = ProtectedMounts.isProtected(state, stack);
-        this.volumes = scope.volumes(state);
+        this.volumes = enabled ? scope.volumes(state) : scope.volumesWithUnused(state);
         this.users = VolumeRecords.serviceNames(state);
         for (VolumeRecord volume : volumes) {
             if (method(volume) != Method.NONE && state.nodes().get(volume.getNodeId()) != null) {
@@ -93,6 +94,14 @@ final class ProtectionReport {
                 .toList();
         Set<String> nodeIds = tasks.stream().map(Task::getNodeId).collect(Collectors.toSet());
         Task next = tasks.isEmpty() ? Task.getDefaultInstance() : tasks.getFirst();
+        if (nodeIds.size() == 1 && !TaskStates.isJob(service) && !TaskStates.isReplacedWhenEvicted(next)) {
+            obstacles.add("service " + DisplayFormat.serviceName(service)
+                    + " has the restart condition none; give it a restart policy");
+        } else if (nodeIds.size() == 1
+                && service.getSpec().hasGlobal()
+                && state.nodes().size() > 1) {
+            obstacles.add("the global service " + DisplayFormat.serviceName(service) + " runs on only one node");
+        }
         if (nodeIds.size() != 1
                 || TaskStates.isGlobal(service)
                 || NetworkModes.isCompanion(next.getSpec())
@@ -132,7 +141,7 @@ final class ProtectionReport {
                 volumes.stream().map(volume -> describe(volume, measured)).toList();
         if (!enabled) {
             return new ProtectionDetails(
-                    scope.stack(), false, data, List.of(), List.of(), List.of(), List.of(), absences());
+                    scope.stack(), false, data, List.of(), List.of(), List.of(), List.of(), false, absences());
         }
         List<ProtectionDetails.Uncopied> uncopied = new ArrayList<>();
         List<String> allObstacles = new ArrayList<>(obstacles);
@@ -157,7 +166,15 @@ final class ProtectionReport {
                 .map(DisplayFormat::serviceName)
                 .toList();
         return new ProtectionDetails(
-                scope.stack(), true, data, uncopied, images(), dependencies, allObstacles, notes());
+                scope.stack(),
+                true,
+                data,
+                uncopied,
+                images(),
+                dependencies,
+                allObstacles,
+                !quorumNodes().isEmpty(),
+                notes());
     }
 
     private ProtectionDetails.Data describe(VolumeRecord volume, Map<PlaceOnNode, DataMeasurement> measured) {
@@ -266,22 +283,16 @@ final class ProtectionReport {
         if (periodic.stream()
                 .anyMatch(volume -> volume.getPeriodicWish().hasAcceptedLoss()
                         && volume.getPeriodicWish().getAcceptedLoss().getSeconds()
-                                <= PeriodicCopies.interval(volume).toSeconds())) {
+                                <= PeriodicCopies.interval(volume)
+                                        .plus(Failover.DETECTION)
+                                        .toSeconds())) {
             notes.add(
-                    "the accepted loss is not longer than the interval, so a failover will at times wait for your command");
+                    "the accepted loss does not cover the interval and the time to notice a lost node, so a failover will at times wait for your command");
         }
-        List<Node> managers = state.nodes().values().stream()
-                .filter(node -> node.getRole() == NodeRole.MANAGER)
-                .toList();
-        if (managers.size() < 3 && !standbys.isEmpty()) {
-            managers.stream()
-                    .filter(node -> standbys.containsValue(node)
-                            || volumes.stream()
-                                    .anyMatch(volume -> volume.getNodeId().equals(node.getId())))
-                    .forEach(node -> notes.add("node " + DisplayFormat.name(node)
-                            + " is needed for the quorum, so no failover is unattended, and after its loss you must"
-                            + " first recover the cluster; three managers avoid both"));
-        }
+        quorumNodes()
+                .forEach(node -> notes.add("node " + DisplayFormat.name(node)
+                        + " is needed for the quorum, so no failover is unattended, and after its loss you must"
+                        + " first recover the cluster; three managers avoid both"));
         List<String> neighbours = neighbours();
         if (!neighbours.isEmpty()) {
             notes.add("it shares a network with the unprotected data of " + String.join(", ", neighbours)
@@ -289,6 +300,19 @@ final class ProtectionReport {
                     + SkepLabel.DEPENDS_ON.key());
         }
         return notes;
+    }
+
+    private List<Node> quorumNodes() {
+        List<Node> managers = state.nodes().values().stream()
+                .filter(node -> node.getRole() == NodeRole.MANAGER)
+                .toList();
+        return managers.size() >= 3 || standbys.isEmpty()
+                ? List.of()
+                : managers.stream()
+                        .filter(node -> standbys.containsValue(node)
+                                || volumes.stream()
+                                        .anyMatch(volume -> volume.getNodeId().equals(node.getId())))
+                        .toList();
     }
 
     /** An app may use another stack's database without declaring that. */

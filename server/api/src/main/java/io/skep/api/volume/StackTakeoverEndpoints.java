@@ -13,18 +13,17 @@ import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ChangePeriodicCopy;
 import io.skep.wire.Command;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /skep/stacks/{name}/failover} and {@code failback}. A Skep extension. */
@@ -45,16 +44,9 @@ final class StackTakeoverEndpoints {
                 call -> failBack(call.path("name"), call.strictQuery().dryRun()));
     }
 
-    /** Includes the data of a stack that was removed. */
     private static List<VolumeRecord> volumes(ClusterState state, String stack) {
         var _ = ProtectionCommands.require(state, stack);
-        return Stream.concat(
-                        ProtectionScope.of(state, stack).volumes(state).stream(),
-                        state.volumes().values().stream()
-                                .filter(volume -> volume.getStack().equals(stack) && volume.hasPeriodic()))
-                .distinct()
-                .sorted(Comparator.comparing(VolumeRecord::getName))
-                .toList();
+        return ProtectionScope.of(state, stack).volumesWithUnused(state);
     }
 
     private static List<List<VolumeRecord>> sets(List<VolumeRecord> volumes, Predicate<VolumeRecord> wanted) {
@@ -78,10 +70,16 @@ final class StackTakeoverEndpoints {
             failOver.setAsOf(ProtoTimes.timestamp(request.copiedAt()));
         }
         run(sets, ChangePeriodicCopy.newBuilder().setFailOver(failOver), dryRun);
-        return new StackTakeover(sets.stream()
-                .map(set ->
-                        move(state, set, PeriodicCopies.standbyId(set.getFirst()), PeriodicCopies.asOf(set.getFirst())))
-                .toList());
+        return takeover(
+                state,
+                stack,
+                sets.stream()
+                        .map(set -> move(
+                                state,
+                                set,
+                                PeriodicCopies.standbyId(set.getFirst()),
+                                PeriodicCopies.asOf(set.getFirst())))
+                        .toList());
     }
 
     /** Returns the sets whose node is lost, or else those whose disk may be. There is none after a failover. */
@@ -114,9 +112,21 @@ final class StackTakeoverEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         List<List<VolumeRecord>> sets = sets(volumes(state, stack), PeriodicCopies::isAway);
         run(sets, ChangePeriodicCopy.newBuilder().setFailBack(true), dryRun);
-        return new StackTakeover(sets.stream()
-                .map(set -> move(state, set, set.getFirst().getPeriodic().getHomeId(), null))
-                .toList());
+        return takeover(
+                state,
+                stack,
+                sets.stream()
+                        .map(set ->
+                                move(state, set, set.getFirst().getPeriodic().getHomeId(), null))
+                        .toList());
+    }
+
+    private static StackTakeover takeover(ClusterState state, String stack, List<StackTakeover.Move> moves) {
+        return new StackTakeover(
+                moves,
+                ProtectionScope.of(state, stack).services().stream()
+                        .map(DisplayFormat::serviceName)
+                        .toList());
     }
 
     private static StackTakeover.Move move(

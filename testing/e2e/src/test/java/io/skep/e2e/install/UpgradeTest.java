@@ -55,6 +55,8 @@ class UpgradeTest {
                             .skep("service", "update", "-d", "--label-add=io.skep.data.mounts=/data", "wiki_app")
                             .expectFailure())
                     .contains("needs feature level 7");
+            assertThat(lab.host(1).skep("stack", "protect", "wiki", "-y").expectFailure())
+                    .contains("needs feature level 7");
         });
         awaitCurrentLevel(lab.host(1));
         assertThat(levelInUse(lab.host(1))).as("a downgrade is still possible").isEqualTo("6\n");

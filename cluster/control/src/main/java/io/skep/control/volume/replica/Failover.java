@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Failover {
     /** The time in which the leader finds a node down, with an election. */
-    private static final Duration DETECTION = Duration.ofSeconds(30);
+    public static final Duration DETECTION = Duration.ofSeconds(30);
 
     /**
      * What the loss of its node would mean for a volume.

@@ -1,4 +1,4 @@
-package io.skep.cli.stack;
+package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
@@ -13,6 +13,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.ResponseText;
+import io.skep.cli.stack.StackTarget;
 import io.skep.cli.volume.PeriodicOptions;
 import io.skep.cli.volume.StatusLines;
 import io.skep.cli.volume.VolumeNames;
@@ -46,17 +47,14 @@ import picocli.CommandLine.Spec;
         },
         footer = {"skep stack protect shop", "skep stack protect shop --every 5m --accept-loss 30m"},
         mixinStandardHelpOptions = true)
-final class StackProtectCommand implements Callable<Integer> {
+public final class StackProtectCommand implements Callable<Integer> {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /** After this long with one status, the command says what is pending. */
     private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
-    /** How long the nodes may take to report on a path, or to agree on a lease. */
+    /** How long the nodes may take to report on a path, to agree on a lease, or to retry a pull. */
     private static final Duration REPORT_DELAY = Duration.ofSeconds(20);
-
-    /** The standby's duties follow the first copy by a moment. */
-    private static final Duration VERDICT_DELAY = Duration.ofSeconds(5);
 
     private final CommandContext terminal;
 
@@ -99,7 +97,7 @@ final class StackProtectCommand implements Callable<Integer> {
             description = "Do not wait for the copies")
     private boolean detach;
 
-    StackProtectCommand(CommandContext terminal) {
+    public StackProtectCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
@@ -250,7 +248,9 @@ final class StackProtectCommand implements Callable<Integer> {
                         .filter(own -> own.stream().allMatch(verdict -> isFinal(verdict, state, lines))));
         text.out().println("The protection of stack " + state.stack() + " is on.");
         for (AppVerdict verdict : verdicts) {
-            text.out().println("If a node is lost: " + verdict.describe() + ".");
+            text.out()
+                    .println("If a node is lost: " + verdict.describe()
+                            + (survives(verdict) ? " (" + printable(verdict.reason()) + ")." : "."));
             if (!survives(verdict)) {
                 text.out().flush();
                 text.err().println("WARNING: " + printable(verdict.reason()) + "; see: skep node preview-loss");
@@ -266,9 +266,10 @@ final class StackProtectCommand implements Callable<Integer> {
 
         return survives(verdict)
                 || !state.obstacles().isEmpty()
+                || (state.needsQuorumNode() && verdict.verdict() == AppVerdict.Kind.WAITS)
                 || lines.show(List.of("checking that the app would return"))
                                 .compareTo(
-                                        verdict.verdict() == AppVerdict.Kind.UNCONFIRMED ? SILENCE_MAX : VERDICT_DELAY)
+                                        verdict.verdict() == AppVerdict.Kind.UNCONFIRMED ? SILENCE_MAX : REPORT_DELAY)
                         > 0;
     }
 }

@@ -1,4 +1,4 @@
-package io.skep.cli.stack;
+package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
@@ -10,6 +10,7 @@ import io.skep.apitypes.volume.VolumeMoveRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.stack.StackTarget;
 import io.skep.cli.volume.MoveFollower;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.cli.volume.VolumeTasks;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Option;
         },
         footer = "skep stack failback shop",
         mixinStandardHelpOptions = true)
-final class StackFailbackCommand implements Callable<Integer> {
+public final class StackFailbackCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
@@ -41,7 +42,7 @@ final class StackFailbackCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Show the plan, and change nothing")
     private boolean dryRun;
 
-    StackFailbackCommand(CommandContext terminal) {
+    public StackFailbackCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
@@ -72,7 +73,7 @@ final class StackFailbackCommand implements Callable<Integer> {
         if (volumes.isEmpty()) {
             text.out().println("Stack " + stack + " has no periodically copied data that is away from home.");
         } else if (!dryRun) {
-            VolumeTasks.awaitOrWarn(text, daemon, volumes);
+            VolumeTasks.awaitOrWarn(text, daemon, List.of(), takeover.services());
             text.out().println("Stack " + stack + " is back home.");
             new PeriodicProgress(text, daemon).printKept(volumes);
         }

@@ -1,4 +1,4 @@
-package io.skep.cli.stack;
+package io.skep.cli.protect;
 
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ProtectionDetails;

@@ -1,4 +1,4 @@
-package io.skep.cli.stack;
+package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
@@ -8,10 +8,12 @@ import io.skep.apitypes.volume.StackTakeover;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.Confirmation;
 import io.skep.cli.command.FormatOption;
+import io.skep.cli.stack.StackTarget;
 import io.skep.cli.volume.PeriodicProgress;
 import io.skep.cli.volume.VolumeTasks;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +30,7 @@ import picocli.CommandLine.Option;
         },
         footer = "skep stack failover shop",
         mixinStandardHelpOptions = true)
-final class StackFailoverCommand implements Callable<Integer> {
+public final class StackFailoverCommand implements Callable<Integer> {
     private final CommandContext terminal;
 
     @Mixin
@@ -50,7 +52,7 @@ final class StackFailoverCommand implements Callable<Integer> {
             description = "Confirm that the lost node is switched off, where the cluster cannot stop its tasks")
     private boolean nodeIsOff;
 
-    StackFailoverCommand(CommandContext terminal) {
+    public StackFailoverCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
@@ -102,12 +104,7 @@ final class StackFailoverCommand implements Callable<Integer> {
             progress.awaitTakeover(move.volumes().getFirst(), move.to());
             progress.printKept(move.volumes());
         }
-        VolumeTasks.awaitOrWarn(
-                text,
-                target.daemon(),
-                takeover.moves().stream()
-                        .flatMap(move -> move.volumes().stream())
-                        .toList());
+        VolumeTasks.awaitOrWarn(text, target.daemon(), List.of(), takeover.services());
         text.out()
                 .println("Stack " + stack
                         + " has failed over. When its node is back, take it home with: skep stack failback " + stack);

@@ -87,7 +87,9 @@ public final class Move {
         volumes.forEach(
                 volume -> next.addVolumesBuilder().setName(volume.getName()).setGeneration(volume.getGeneration()));
         boolean switchover = suits(volumes, true);
-        if (switchover != move.getSwitchover() && suits(volumes, switchover)) {
+        if (switchover != move.getSwitchover()
+                && suits(volumes, switchover)
+                && (switchover || volumes.stream().noneMatch(this::hasOwnWritesOnTarget))) {
             next.setSwitchover(switchover)
                     .setRetention(ProtoTimes.toProto(
                             volumes.stream().allMatch(Replicas::isReplicated)
@@ -95,6 +97,12 @@ public final class Move {
                                     : VolumeGroup.RETENTION_DEFAULT));
         }
         return next.build();
+    }
+
+    /** A switchover sets such a copy aside, as from before a failover. Any other move would replace it. */
+    private boolean hasOwnWritesOnTarget(VolumeRecord volume) {
+        return volume.getStaleCopiesList().stream()
+                .anyMatch(copy -> copy.getNodeId().equals(move.getTargetId()) && !copy.hasExpiresAt());
     }
 
     /** Returns whether volumes can move by a switchover, or by a copy of the move's own. */

@@ -74,9 +74,10 @@ public final class StaleCopyReaper implements Loop {
                 return;
             }
             VolumeRecord volume = transaction.state().volumes().get(name);
-            // An active move may be replacing one of the copies.
+            // An active move or failover may be replacing one of the copies.
             if (volume != null
                     && !VolumeRecords.isMoving(volume)
+                    && !PeriodicCopies.set(volume).hasTakeover()
                     && isReady(transaction.state().nodes().get(volume.getNodeId()))) {
                 expire(transaction, now, volume);
             }

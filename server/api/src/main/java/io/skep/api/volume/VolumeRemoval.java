@@ -12,6 +12,7 @@ import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.manager.ClusterAccess;
@@ -19,6 +20,7 @@ import io.skep.manager.LeasedActivity;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.CopyLocation;
 import io.skep.wire.Node;
 import io.skep.wire.RetiredReplica;
 import io.skep.wire.Task;
@@ -171,9 +173,20 @@ final class VolumeRemoval {
 
     private Stream<Node> deleting(ClusterState latest) {
         return Stream.ofNullable(latest.volumes().get(name))
-                .flatMap(volume -> volume.getReplication().getRetiredList().stream())
-                .filter(replica -> replica.getAction() == RetiredReplica.Action.DELETE)
-                .flatMap(replica -> Stream.ofNullable(latest.nodes().get(replica.getNodeId())));
+                .flatMap(volume -> Stream.concat(
+                        volume.getReplication().getRetiredList().stream()
+                                .filter(replica -> replica.getAction() == RetiredReplica.Action.DELETE)
+                                .map(RetiredReplica::getNodeId),
+                        volume.getPeriodic().getRetiredList().stream().map(CopyLocation::getNodeId)))
+                .flatMap(id -> Stream.ofNullable(latest.nodes().get(id)));
+    }
+
+    /** Returns the IDs of the nodes with a replica or a periodic copy that only an administrator deletes. */
+    private static Stream<String> keepers(VolumeRecord volume) {
+        return Stream.concat(
+                Replicas.kept(volume).stream().map(RetiredReplica::getNodeId),
+                volume.getPeriodic().getAbandonedList().stream()
+                        .map(copy -> copy.getLocation().getNodeId()));
     }
 
     /** Deletes a copy that is not the owner's. */
@@ -181,13 +194,15 @@ final class VolumeRemoval {
         VolumeRecord volume = state.volumes().get(name);
         if (volume != null) {
 
-            if (Replicas.kept(volume).stream().anyMatch(kept -> kept.getNodeId().equals(node.getId()))
+            if (PeriodicCopies.set(volume).hasTakeover()) {
+                throw new ApiException(409, "volume " + name + " is failing over; try again afterwards");
+            } else if (keepers(volume).anyMatch(node.getId()::equals)
                     && !VolumeRecords.hasStaleCopy(volume, node.getId())) {
                 execute(UpdateVolume.newBuilder()
                         .setRemoveCopy(UpdateVolume.RemoveCopy.newBuilder().setNodeId(node.getId())));
                 awaitReplicasDeleted();
                 return;
-            } else if (Replicas.pair(volume).getStandbyId().equals(node.getId())
+            } else if (PeriodicCopies.standbyId(volume).equals(node.getId())
                     && !VolumeRecords.hasStaleCopy(volume, node.getId())) {
                 throw new ApiException(
                         409,

@@ -143,7 +143,9 @@ public final class VolumeMover implements Loop {
             if (Move.blocker(cluster, state) == null) {
                 move.end(
                         Phase.FAILED,
-                        "only some of its volumes were converted meanwhile; convert the others, and start the move again");
+                        Move.suits(Move.records(cluster, state), false)
+                                ? "its copies were turned off meanwhile; start the move again"
+                                : "only some of its volumes were converted meanwhile; convert the others, and start the move again");
             }
         } else if (state.getSwitchover()) {
             Switchover.advance(transaction, now, state, check);

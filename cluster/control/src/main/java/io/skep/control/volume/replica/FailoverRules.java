@@ -44,6 +44,9 @@ final class FailoverRules {
         Node standby = state.nodes().get(standbyId);
         String unfit =
                 standby == null ? null : StandbyChoice.unfit(state, group, SwitchReturn.standby(group, standby), check);
+        if (unfit == null && set != null && set.isDeletingOn(standbyId)) {
+            unfit = "it is still deleting an expired volume";
+        }
         if (unfit != null) {
             return new Obstacle(
                     ObstacleCode.STANDBY_UNFIT,
@@ -106,7 +109,8 @@ final class FailoverRules {
         } else if (set.shared().getGuardId().isEmpty()
                 || group.volumes().stream()
                         .anyMatch(volume -> Replicas.pair(volume).getManual())) {
-            return "its node or its standby is needed for the quorum";
+            return "its node or its standby is needed for the quorum"
+                    + (set.shared().hasUnfitSince() ? ", or the standby was down" : "");
         } else if (!set.shared().getLeased()) {
             return "node " + VolumeRecords.ownerName(state, set.first())
                     + " holds no lease, because its skepd was stopped or it cannot reach the standby on UDP port 7800";

@@ -71,8 +71,12 @@ final class PeriodicMembership {
         before.getAbandonedList().stream()
                 .filter(copy -> exists.test(copy.getLocation().getNodeId()))
                 .forEach(next::addAbandoned);
+        // Live data must never be named as old files.
         before.getKeptList().stream()
-                .filter(kept -> (PeriodicOperations.isAwaited(kept) ? isOther : exists).test(kept.getNodeId()))
+                .filter(kept -> (PeriodicOperations.isAwaited(kept) || PeriodicOperations.isInPlace(volume, kept)
+                                ? isOther
+                                : exists)
+                        .test(kept.getNodeId()))
                 .forEach(next::addKept);
         if (!isOther.test(before.getHomeId())) {
             next.clearHomeId();

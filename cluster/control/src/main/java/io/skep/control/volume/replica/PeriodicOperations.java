@@ -271,12 +271,16 @@ public final class PeriodicOperations {
                 .toList();
     }
 
+    /** Returns whether old data is where the current data would be, if its node were the owner. */
+    static boolean isInPlace(VolumeRecord volume, KeptFiles kept) {
+        return kept.getLocation().equals(volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath());
+    }
+
     /** Records where a node has put its old data of a volume, and returns whether that was known in its place. */
     static boolean relocate(VolumeRecord volume, PeriodicState.Builder next, KeptFiles.Builder found) {
-        String place = volume.getHostPath().isEmpty() ? volume.getName() : volume.getHostPath();
+
         List<KeptFiles.Builder> known = next.getKeptBuilderList().stream()
-                .filter(kept -> kept.getNodeId().equals(found.getNodeId())
-                        && kept.getLocation().equals(place))
+                .filter(kept -> kept.getNodeId().equals(found.getNodeId()) && isInPlace(volume, kept.build()))
                 .toList();
         known.forEach(kept -> kept.setLocation(found.getLocation()));
         return !known.isEmpty();

@@ -85,12 +85,9 @@ final class PeriodicPasses {
                     .anyMatch(kept -> PeriodicOperations.isAwaited(kept)
                             && kept.getNodeId().equals(targetId))) {
                 return target + " to set its newer files aside";
-            } else if (volume.getStaleCopiesList().stream()
-                    .anyMatch(copy -> copy.getDeleting() && copy.getNodeId().equals(targetId))) {
-                return target + " to delete its old copy";
             }
         }
-        return null;
+        return set.isDeletingOn(targetId) ? target + " to delete its old copy" : null;
     }
 
     /** @param isDue says whether a time has come, and otherwise wakes the loop then */
@@ -186,7 +183,7 @@ final class PeriodicPasses {
         if (report.getState() == VolumeReport.State.FAILED) {
             List<String> emptied = report.getPeriodic().getEmptiedList();
             if (!emptied.isEmpty()) {
-                markEmptied(transaction, set, emptied);
+                set.edit(transaction, (volume, next) -> next.setEmptied(emptied.contains(volume.getName())));
             } else if (!fromSource
                     && !report.getRetryable()
                     && !set.shared().getRejectedIdsList().contains(report.getNodeId())) {
@@ -218,10 +215,6 @@ final class PeriodicPasses {
         }
     }
 
-    private static void markEmptied(Transaction transaction, PeriodicSet set, List<String> names) {
-        set.edit(transaction, (volume, next) -> next.setEmptied(names.contains(volume.getName())));
-    }
-
     private static void fail(Transaction transaction, Instant now, PeriodicSet set, String error, boolean retryable) {
         set.recordFailure(transaction, now, error);
         VolumeMove move = set.switchover();
@@ -238,16 +231,7 @@ final class PeriodicPasses {
         CopyLocation target = set.shared().getTarget();
         Predicate<VolumeRecord> isFirst =
                 volume -> !PeriodicCopies.copy(volume).getLocation().equals(target);
-        // A new standby has nothing to compare with, and its copy is about to replace the previous one.
-        List<String> emptied =
-                set.names(isFirst.and(volume -> PeriodicCopies.copy(volume).getSizeBytes() > 0
-                        && sizes.getOrDefault(volume.getName(), -1L) == 0
-                        && !volume.getPeriodic().getEmptyAccepted()));
-        if (!emptied.isEmpty()) {
-            markEmptied(transaction, set, emptied);
-            fail(transaction, now, set, "volume " + emptied.getFirst() + " is empty, but its last copy is not", false);
-            return;
-        }
+
         // A whole copy takes long, and the tasks should not be stopped for all that has changed meanwhile.
         boolean due = set.shared().getDue()
                 || (set.switchover() != null && set.volumes().stream().anyMatch(isFirst));

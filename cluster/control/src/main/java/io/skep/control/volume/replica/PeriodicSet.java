@@ -142,6 +142,13 @@ record PeriodicSet(List<VolumeRecord> volumes) {
                 : null;
     }
 
+    /** Returns whether a node is deleting an expired volume, whose place the copy must not take meanwhile. */
+    boolean isDeletingOn(String nodeId) {
+        return volumes.stream()
+                .flatMap(volume -> volume.getStaleCopiesList().stream())
+                .anyMatch(copy -> copy.getDeleting() && copy.getNodeId().equals(nodeId));
+    }
+
     String homeId() {
         return firstValue(volume -> volume.getPeriodic().getHomeId());
     }

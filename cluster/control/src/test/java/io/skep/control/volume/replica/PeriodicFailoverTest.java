@@ -27,8 +27,10 @@ import io.skep.wire.PeriodicOrder.Role;
 import io.skep.wire.PeriodicReport;
 import io.skep.wire.PeriodicSettings;
 import io.skep.wire.Service;
+import io.skep.wire.StaleCopy;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReport;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -102,12 +104,35 @@ final class PeriodicFailoverTest {
         assertThat(nodes.replicas.nodesOf("db")).isEmpty();
         assertThat(nodes.replicas.nodesOf("web")).isEmpty();
         assertThat(nodes.operations(Role.INSTALL)).isEmpty();
+        nodes.settleExcept(Role.INSTALL);
+        VolumeReport.Builder installed = VolumeReport.newBuilder().setState(VolumeReport.State.SUCCEEDED);
+        installed.getPeriodicBuilder().addKeptBuilder().setVolume("photos").setLocation("photos.replaced");
+        assertThat(nodes.report(nodes.operation(Role.INSTALL), installed)).isTrue();
         nodes.settle();
         assertThat(nodes.replicas.nodesOf("db")).containsExactly("a");
         assertThat(nodes.roles("photos")).isEqualTo("a IN_SYNC b");
         assertThat(PeriodicCopies.isAway(nodes.volume("photos"))).isFalse();
         assertThat(nodes.volume("photos").getPeriodic().getKept(0).getNewerNamesList())
                 .containsExactly("new.jpg");
+        assertThat(nodes.volume("data").getPeriodic().getKeptList()).isEmpty();
+        nodes.run("data", change -> change.setForgetKept(true));
+        assertThat(nodes.volume("photos").getPeriodic().getKeptList()).isEmpty();
+    }
+
+    @Test
+    void noPlainMoveReplacesTheNewerFilesAtHome() {
+        protect(PeriodicCluster.unattended());
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settle();
+        nodes.cluster.setNodeState("a", NodeStatus.State.READY);
+        nodes.run("photos", change -> change.setFailBack(true));
+        nodes.run("data", change -> change.setDisable(true));
+        nodes.run("photos", change -> change.setDisable(true));
+        nodes.settle();
+        assertThat(nodes.volume("photos").getMove().getError()).contains("turned off meanwhile");
+        assertThat(nodes.rejection("photos", change -> change.setFailBack(true)))
+                .contains("it has another copy");
+        assertThat(nodes.volume("photos").getStaleCopiesList()).hasSize(1).noneMatch(StaleCopy::hasExpiresAt);
     }
 
     @Test
@@ -359,7 +384,7 @@ final class PeriodicFailoverTest {
 
         nodes.replicas.update("app", spec -> spec.getAnnotationsBuilder().removeLabels(SkepLabel.DATA_MOUNTS.key()));
         nodes.settle();
-        nodes.run(name, change -> change.setForgetKept(true));
+
         assertThat(nodes.cluster.state().volumes().values()).isEmpty();
         nodes.cluster.setImage("app-id", "localhost/app:3");
         nodes.settle();

@@ -20,7 +20,6 @@ import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
-import io.skep.wire.VolumeReport;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -109,9 +108,7 @@ final class PeriodicPassesTest {
         nodes.enable(PeriodicCluster.manual().setStandbyId("c").setDirectory("/mnt/usb"), "data", "photos");
         assertThat(nodes.operation(Role.RECEIVE).getPeriodic().getLocation().getDirectory())
                 .isEqualTo("/mnt/usb");
-        VolumeReport.Builder empty = VolumeReport.newBuilder().setState(VolumeReport.State.SUCCEEDED);
-        empty.getPeriodicBuilder().putSizeBytes("photos", 0);
-        assertThat(nodes.report(nodes.operation(Role.RECEIVE), empty)).isTrue();
+        nodes.fail(Role.RECEIVE, "no space");
         assertThat(nodes.roles("photos")).isEqualTo("a ALONE b");
         assertThat(nodes.operations(Role.DELETE)).isEmpty();
 

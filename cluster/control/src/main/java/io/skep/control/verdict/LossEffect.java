@@ -38,6 +38,10 @@ record LossEffect(
         return new LossEffect(service, otherOutcome, otherReason, otherFix, targetId, doubt, asOf);
     }
 
+    LossEffect withDoubt(String other) {
+        return new LossEffect(service, outcome, reason, fix, targetId, other, asOf);
+    }
+
     String serviceName() {
         return DisplayFormat.serviceName(service);
     }

@@ -5,6 +5,7 @@ import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.model.ImageCopies;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.model.StandbyDuties;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.NodeFit;
@@ -137,8 +138,12 @@ final class LossTrial {
 
     private boolean start(Replaced replaced, boolean commanded) {
         LossEffect effect = replaced.effect();
-        if ((!commanded && effect.outcome() == AppOutcome.RETURNS_AFTER_COMMAND) || awaited(effect.service()) != null) {
+        String awaited = awaited(effect.service());
+        if ((!commanded && effect.outcome() == AppOutcome.RETURNS_AFTER_COMMAND)
+                || (awaited != null && !isOnItsWay(awaited))) {
             return false;
+        } else if (awaited != null) {
+            effect = effect.withDoubt("it depends on service " + awaited + ", which is not ready now");
         }
         placement.start(replaced.task());
         add(
@@ -149,6 +154,24 @@ final class LossTrial {
                                 "")
                         : effect);
         return true;
+    }
+
+    /** Returns whether a service starts on another node, or is stopped only for an operation that outlasts the loss. */
+    private boolean isOnItsWay(String name) {
+        Service service = state.services().byName(name);
+        return service != null
+                && state.tasksOfService(service.getId()).stream()
+                        .filter(task -> TaskStates.isDesired(task) && !TaskStates.isTerminal(task))
+                        .anyMatch(task -> task.getNodeId().isEmpty()
+                                ? resumes(service, task)
+                                : !task.getNodeId().equals(lost.getId()));
+    }
+
+    private boolean resumes(Service service, Task task) {
+        LossEffect ofData = ofIdle(service, task);
+        return (StackUpdates.active(state, service) != null
+                        || ClusterApp.volumes(state, task).stream().anyMatch(VolumeRecord::hasHold))
+                && (ofData == null || ofData.outcome() != AppOutcome.WAITS);
     }
 
     /** Returns the name of a service without which this one does not start, or null. */
@@ -274,6 +297,11 @@ final class LossTrial {
                 doubt(target, service, volumes),
                 asOf);
         List<MountData.Storage> left = SingleCopy.unpinned(state, service, task);
+        String manual = failovers.stream()
+                .filter(each -> !each.unattended())
+                .map(Failover.Outlook::whyManual)
+                .findFirst()
+                .orElse(null);
         String empty = emptyPath(service, check);
         String risk = DataArchitecture.warning(state, lost.getId(), targetId);
         if (!left.isEmpty()) {
@@ -286,10 +314,10 @@ final class LossTrial {
                     AppOutcome.RETURNS_WITHOUT_DATA,
                     "on " + name + ", where " + empty + " is empty",
                     "copy its files to " + name);
-        } else if (!failovers.stream().allMatch(Failover.Outlook::unattended)) {
+        } else if (manual != null) {
             return returns.with(
                     AppOutcome.RETURNS_AFTER_COMMAND,
-                    reason + ", after a command",
+                    reason + ", after a command, because " + manual,
                     PeriodicCopies.failoverCommand(state, volumes.getFirst()));
         } else if (risk != null && MountData.takesDataAlong(state, task)) {
             return returns.with(

@@ -129,8 +129,13 @@ public final class Verdicts {
                 : volume == null
                         ? VolumeRecords.nodeName(state, first.nodeId())
                         : VolumeRecords.ownerName(state, volume);
+        String why = volume == null
+                ? ""
+                : first.isCopyWanted()
+                        ? SingleCopy.status(state, volume)
+                        : volume.getProtection().getReason();
         String reason = first.title() + (more == 0 ? " is" : " and " + more + " more are") + " on only one node"
-                + (volume != null && first.isCopyWanted() ? " (" + SingleCopy.status(state, volume) + ")" : "");
+                + (why.isEmpty() ? "" : " (" + why + ")");
         return failing(app, first.isBackedUp() ? Kind.BACKUP_ONLY : Kind.ONE_COPY, node, reason, advice.hints(first));
     }
 

@@ -41,6 +41,7 @@ import io.skep.wire.StandbyDuty;
 import io.skep.wire.Task;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeBackup;
+import io.skep.wire.VolumeHold;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -109,6 +110,21 @@ final class VerdictsTest {
         assertThat(verdict()).isEqualTo("would wait: without host-a, db: its restart condition is none");
         loseAsPredicted(AppOutcome.WAITS);
         assertThat(nodes.nodesOf("web")).isEmpty();
+    }
+
+    @Test
+    void aDependencyThatAnOperationHasStoppedIsOnlyInDoubt() {
+        deployShop();
+        dependOnDatabase();
+        nodes.cluster.change(transaction -> transaction.put(
+                Kind.VOLUME,
+                nodes.volume("data").toBuilder()
+                        .setHold(VolumeHold.newBuilder().setReason("it is being restored"))
+                        .build()));
+        confirm();
+
+        assertThat(verdict())
+                .isEqualTo("not confirmed: without host-a, web: it depends on service db, which is not ready now");
     }
 
     @Test

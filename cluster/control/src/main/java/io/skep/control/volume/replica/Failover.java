@@ -151,7 +151,6 @@ public final class Failover {
         }
     }
 
-    /** Only the loss of the node counts, because a move from a node that is up loses nothing. */
     private static void beginUnattended(
             Transaction transaction, Instant now, VolumeGroup group, PeriodicSet set, MoveTargetCheck check) {
         ClusterState state = transaction.state();
@@ -163,6 +162,9 @@ public final class Failover {
                 && Replicas.isLost(state, group.sourceId())
                 && !Shutdowns.awaits(state, group.sourceId())) {
             Takeovers.begin(transaction, now, set, PeriodicTakeover.newBuilder());
+            return;
+        } else if (obstacle == null && FailoverRules.leavesUnusableReplica(state, group, set, now)) {
+            Takeovers.begin(transaction, now, set, PeriodicTakeover.newBuilder().setSourceUp(true));
             return;
         } else if (obstacle == null && manual != null) {
             obstacle = new Obstacle(
@@ -250,6 +252,13 @@ public final class Failover {
         return Replicas.isLost(state, group.sourceId()) ? "is down" : null;
     }
 
+    private static boolean undoesMove(VolumeRecord volume) {
+        PeriodicTakeover takeover = PeriodicCopies.set(volume).getTakeover();
+        return takeover.getSourceUp()
+                && !takeover.getRequested()
+                && PeriodicCopies.copy(volume).getLocation().getHome();
+    }
+
     private static void changeOwner(Transaction transaction, Instant now, List<VolumeRecord> volumes) {
         ClusterState state = transaction.state();
         for (VolumeRecord volume : volumes) {
@@ -259,7 +268,7 @@ public final class Failover {
                 PeriodicCopies.put(
                         transaction,
                         PeriodicCopies.with(
-                                PeriodicCopies.takenOver(state, volume, true, now),
+                                PeriodicCopies.takenOver(state, volume, !undoesMove(volume), now),
                                 next -> next.addKeptBuilder()
                                         .setNodeId(volume.getNodeId())
                                         .setSupersededBy(PeriodicCopies.copy(volume))));

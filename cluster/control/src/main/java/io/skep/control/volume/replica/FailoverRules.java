@@ -2,6 +2,8 @@ package io.skep.control.volume.replica;
 
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.HumanDuration;
+import io.skep.control.activity.Activities;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.update.UpdateFailover;
 import io.skep.control.volume.MoveTargetCheck;
@@ -11,6 +13,7 @@ import io.skep.control.volume.VolumeGroup;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
+import io.skep.wire.ReplicaPair;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,6 +85,27 @@ final class FailoverRules {
                         ObstacleCode.NOT_IN_SYNC, "volume " + volume.getName() + " has no standby that is in sync"))
                 .findFirst()
                 .orElse(null);
+    }
+
+    /**
+     * Returns whether a group leaves a node that is up but cannot use a replica, as after a failed switch. Its periodic
+     * data must be unchanged, or its loss accepted.
+     */
+    static boolean leavesUnusableReplica(ClusterState state, VolumeGroup group, PeriodicSet set, Instant now) {
+        List<ReplicaPair> pairs = group.volumes().stream().map(Replicas::pair).toList();
+        boolean unchanged = set.volumes().stream()
+                .allMatch(volume -> volume.getData() == VolumeRecord.Data.ADOPTED
+                        && volume.getStartedGeneration() != volume.getGeneration()
+                        && !PeriodicCopies.isOfEarlierData(volume));
+        return pairs.stream()
+                        .anyMatch(pair -> pair.getPrimaryUnavailable()
+                                && !pair.getPrimaryError().isEmpty())
+                && pairs.stream().noneMatch(ReplicaPair::getManual)
+                && Replicas.isReady(state, set.sourceId())
+                && set.shared().getError().isEmpty()
+                && (unchanged || whyManual(state, group, set, now) == null)
+                && group.volumes().stream().noneMatch(RecordedActivities::relyOn)
+                && set.names().stream().noneMatch(new Activities(state)::isBusy);
     }
 
     private static String unreplicated(VolumeRecord volume) {

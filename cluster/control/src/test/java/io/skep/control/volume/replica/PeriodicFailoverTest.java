@@ -26,6 +26,8 @@ import io.skep.wire.PeriodicOrder;
 import io.skep.wire.PeriodicOrder.Role;
 import io.skep.wire.PeriodicReport;
 import io.skep.wire.PeriodicSettings;
+import io.skep.wire.ReplicaOrder;
+import io.skep.wire.ReplicaReport;
 import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.VolumeOperation;
@@ -260,6 +262,28 @@ final class PeriodicFailoverTest {
         nodes.settle();
         assertThat(nodes.replicas.nodesOf("web")).containsExactly("a");
         assertThat(nodes.replicas.roles("data")).isEqualTo("a IN_SYNC b");
+    }
+
+    @Test
+    void aDrainWhoseTargetCannotMountAReplicaReturnsBothMethods() {
+        protectMixed(PeriodicCluster.manual());
+        nodes.cluster.setAvailability("a", NodeSpec.Availability.DRAIN);
+        nodes.settleExcept(Role.INSTALL);
+        nodes.cluster.setAvailability("c", NodeSpec.Availability.PAUSE);
+        nodes.follow(nodes.operation(Role.INSTALL));
+        nodes.replicas.report(
+                nodes.replicas.operation("data", ReplicaOrder.Role.PRIMARY),
+                ReplicaReport.Event.UNAVAILABLE,
+                "the mount failed");
+        nodes.follow(nodes.operation(Role.RECEIVE));
+        nodes.cluster.runUntilIdle();
+        nodes.replicas.report(
+                nodes.replicas.operation("data", ReplicaOrder.Role.STANDBY), ReplicaReport.Event.FENCED, "");
+        nodes.follow(nodes.operation(Role.INSTALL));
+        nodes.replicas.idle();
+        assertThat(nodes.replicas.nodesOf("web")).containsExactly("a");
+        assertThat(nodes.volume("photos").getMove().getError()).contains("the mount failed");
+        assertThat(PeriodicCopies.isAway(nodes.volume("photos"))).isFalse();
     }
 
     @Test

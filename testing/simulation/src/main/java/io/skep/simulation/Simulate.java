@@ -27,6 +27,7 @@ public final class Simulate {
                    simulate --seed S --shrink               reduce a failing run to a minimal plan
                    simulate --plan FILE [--trace]           run a plan that --shrink printed
                    simulate --activities ...                with --seeds, --minutes or --seed: only the operations on data
+                   simulate --protection ...                like --activities, with a protected stack and lost nodes
                    simulate --planted [--only REGEX]        plant known bugs and report how soon each is found
                    simulate --mutants N [--start S] [--seeds M] [--tries T] [--only REGEX]
                                                             test N generated mutants, each with T of M seeds
@@ -35,6 +36,7 @@ public final class Simulate {
     private static final int MUTANT_TRIES = 10;
 
     private final PrintStream out;
+    private boolean protection;
 
     private Simulate(PrintStream out) {
         this.out = out;
@@ -73,6 +75,10 @@ public final class Simulate {
                     case "--only" -> only = Pattern.compile(left.remove()).pattern();
                     case "--planted" -> planted = true;
                     case "--activities" -> activities = true;
+                    case "--protection" -> {
+                        activities = true;
+                        protection = true;
+                    }
                     case "--trace" -> trace = true;
                     case "--stop" -> stop = true;
                     case "--shrink" -> shrink = true;
@@ -102,7 +108,7 @@ public final class Simulate {
             }
         }
         if (seed >= 0 && activities) {
-            return print(seed, ActivitySimulation.runAlone(seed, trace ? out::println : null));
+            return print(seed, ActivitySimulation.runAlone(seed, protection, trace ? out::println : null));
         }
         if (seed >= 0 && shrink) {
             return shrink(seed, trace);
@@ -161,9 +167,9 @@ public final class Simulate {
         Duration limit = Duration.ofMillis(minutes > 0 ? (long) (minutes * 60_000) : Long.MAX_VALUE);
         SeedBatch batch = new SeedBatch(
                 seed -> activities
-                        ? ActivitySimulation.runAlone(seed, null)
+                        ? ActivitySimulation.runAlone(seed, protection, null)
                         : SimulatedCluster.run(Plan.of(seed), null),
-                activities ? "bin/simulate --activities" : "bin/simulate",
+                protection ? "bin/simulate --protection" : activities ? "bin/simulate --activities" : "bin/simulate",
                 Runtime.getRuntime().availableProcessors(),
                 out);
         return batch.run(start, count, limit, stop) == 0 ? 0 : 1;

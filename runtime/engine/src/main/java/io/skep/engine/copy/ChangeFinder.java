@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -57,10 +58,18 @@ final class ChangeFinder {
     private final TreeStamps stamps;
     private final SortedMap<String, Path> roots;
     private final Purpose purpose;
+    private final Predicate<ByteString> mayHaveChanged;
     private final AtomicInteger nextBatch = new AtomicInteger();
     private final BitSet missing = new BitSet();
 
     ChangeFinder(TreeStamps stamps, SortedMap<String, Path> roots, Purpose purpose) {
+        this(stamps, roots, purpose, _ -> true);
+    }
+
+    /** @param mayHaveChanged rules out stable entries by their names, without a system call */
+    ChangeFinder(
+            TreeStamps stamps, SortedMap<String, Path> roots, Purpose purpose, Predicate<ByteString> mayHaveChanged) {
+        this.mayHaveChanged = mayHaveChanged;
         this.stamps = stamps;
         this.roots = roots;
         this.purpose = purpose;
@@ -199,6 +208,8 @@ final class ChangeFinder {
         private boolean isUnchanged(Stamp stamp, StatusProbe probe) {
             if (stamp.changedNanos() == 0) {
                 return false;
+            } else if (!mayHaveChanged.test(stamp.name())) {
+                return true;
             } else if (!read(stamp, probe)) {
                 absent.set(path.getLast().index, stamp.depth() > 0);
                 return false;

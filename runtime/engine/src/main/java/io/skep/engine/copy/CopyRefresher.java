@@ -106,7 +106,8 @@ public final class CopyRefresher {
                 Path manifests = directory.resolve(CopyDirectories.name(root.getKey()));
                 senders.add(open.register(new RootSender(root.getKey(), root.getValue(), manifests, pass)));
             }
-            // Meanwhile the standby checks its copy.
+            // The standby may wait for what the caller has written. It then checks its copy during this search.
+            out.flush();
             findChanges(senders);
             agree(senders, pass.in().read(RefreshGreeting.parser()));
             int pauses = 0;

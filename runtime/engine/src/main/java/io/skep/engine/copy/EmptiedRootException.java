@@ -2,14 +2,14 @@ package io.skep.engine.copy;
 
 import java.io.IOException;
 
-/** Signals that a root has no files any more, while the standby's copy has some. */
+/** Signals that a root has lost all or nearly all of the files in the standby's copy. */
 public final class EmptiedRootException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final String root;
 
     EmptiedRootException(String root) {
-        super(root + " has no files any more, so the standby keeps its last copy; check that its disk is mounted");
+        super(root + " has been emptied, so the standby keeps its last copy; check that its disk is mounted");
         this.root = root;
     }
 

@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -183,9 +184,19 @@ final class RootSender implements Closeable {
             throw missing(name);
         } else if (isReplaced()) {
             throw new IOException(name + " was replaced or unmounted during the pass");
-        } else if (standby.getHasFiles() && !pass.mayBeEmpty().contains(name) && !manifest.hasFiles()) {
+        } else if (!pass.mayBeEmpty().contains(name) && isEmptied(manifest)) {
             throw new EmptiedRootException(name);
         }
+    }
+
+    private boolean isEmptied(TreeManifest manifest) throws IOException {
+        Optional<StoredManifest> copied = tree.store().latest(standby.getDigest()::equals);
+        if (copied.isEmpty() || copied.get().getStamps().getCount() == 0) {
+            // The copy on this new standby will replace the one that was committed last.
+            copied = tree.store().oldest();
+        }
+        return (standby.getHasFiles() && !manifest.hasFiles())
+                || (copied.isPresent() && EmptiedTrees.isEmptied(tree.store(), copied.get(), manifest));
     }
 
     private boolean isReplaced() throws IOException {
@@ -195,11 +206,12 @@ final class RootSender implements Closeable {
         return now.fileSystem() != identity.fileSystem() || (keepsInode && now.inode() != identity.inode());
     }
 
-    /** Keeps the manifest of the standby's tree too, in case that it discards its staged rounds. */
+    /** Also keeps the manifests of the last commit and of the standby's tree, which may lose its staged rounds. */
     private void prune(StoredManifest... needed) throws IOException {
         List<StoredManifest> kept = new ArrayList<>(List.of(needed));
         kept.add(manifest().stored());
         tree.store().latest(standby.getDigest()::equals).ifPresent(kept::add);
+        tree.store().oldest().ifPresent(kept::add);
         tree.store().retain(kept);
     }
 

@@ -90,7 +90,7 @@ final class RoundStager implements Closeable {
             return;
         }
         path = TreeWriter.validate(RoundJournal.path(change), ROOTS);
-        if (TreePaths.encode(path.substring(path.lastIndexOf('/') + 1)).size() > StatusProbe.NAME_BYTES_MAX) {
+        if (TreePaths.lastName(RoundJournal.path(change)).size() > StatusProbe.NAME_BYTES_MAX) {
             throw new IOException(
                     "the name of " + TreePaths.quote(path) + " is too long for the standby's file system; shorten it");
         }

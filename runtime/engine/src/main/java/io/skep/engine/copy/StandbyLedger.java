@@ -120,8 +120,7 @@ final class StandbyLedger {
                 root.delete();
                 next.removeRoots(root.name());
             } else if (root.record().getRoundsCount() > 0) {
-                root.apply(neededBytes);
-                if (!root.inspect().digest().equals(root.record().getDigest())) {
+                if (!root.apply(neededBytes)) {
                     next.setDamage(root.tree() + " differs from what the source has sent");
                 }
                 next.putRoots(
@@ -137,7 +136,7 @@ final class StandbyLedger {
         boolean intact = committedRoots().stream().allMatch(root -> names.contains(root.name()));
         for (String name : names) {
             StandbyRoot root = root(name);
-            StandbyRoot.Inspection inspection = root.inspect();
+            StandbyRoot.Inspection inspection = root.inspect(_ -> true);
             found.put(name, inspection);
             boolean damaged = root.isCommitted()
                     && !inspection.digest().equals(root.record().getDigest());

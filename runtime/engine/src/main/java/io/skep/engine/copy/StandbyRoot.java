@@ -12,8 +12,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /** The directory of one root on the standby: its tree, that tree's manifest, and the staged rounds. */
 record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
@@ -21,6 +24,7 @@ record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
     private static final TreeScanner.Stability STABLE = (_, _) -> true;
 
     private static final long JOURNAL_BYTES_MIN = 64 << 20;
+    private static final int NAMES_MAX = 10_000;
 
     /**
      * What the tree holds.
@@ -99,11 +103,11 @@ record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
         return new TreeSize(stamps.getDiskBytes(), stamps.getCount());
     }
 
-    /** Updates the manifest, for which it reads the files that have changed. */
-    Inspection inspect() throws IOException {
+    /** Updates the manifest, for which it reads the changed files among those with some names. */
+    Inspection inspect(Predicate<ByteString> names) throws IOException {
         try (TrackedTree tracked = track()) {
             StringBuilder first = new StringBuilder();
-            if (tracked.findChanges(STABLE)) {
+            if (tracked.findChanges(STABLE, names)) {
                 tracked.store().retain(List.of(tracked.manifest().stored()));
                 try (TreeManifest next = tracked.store().create()) {
                     tracked.scan(
@@ -129,9 +133,28 @@ record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
         }
     }
 
-    /** Applies the rounds that are left. */
-    void apply(long neededBytes) throws IOException {
+    /** Returns at least the names that the rounds change, so that their verification need not check every file. */
+    private Predicate<ByteString> changedNames() throws IOException {
+        Set<ByteString> names = new HashSet<>();
+        for (RoundJournal round : rounds()) {
+            if (!round.exists() || applyBytes() > JOURNAL_BYTES_MIN) {
+                return _ -> true;
+            }
+            round.read(change -> {
+                if (names.size() < NAMES_MAX) {
+                    names.add(TreePaths.lastName(RoundJournal.path(change)));
+                    names.add(
+                            TreePaths.lastName(change.getCreate().getMetadata().getHardLinkTo()));
+                }
+            });
+        }
+        return names.size() < NAMES_MAX ? names::contains : _ -> true;
+    }
+
+    /** Applies the rounds that are left, and returns whether the tree is then the committed one. */
+    boolean apply(long neededBytes) throws IOException {
         requireDirectory();
+        Predicate<ByteString> names = changedNames();
         try {
             for (RoundJournal round : rounds()) {
                 if (round.exists()) {
@@ -148,6 +171,7 @@ record StandbyRoot(String name, Path directory, StandbyCopyRecord.Root record) {
             }
         }
         deleteRounds();
+        return inspect(names).digest().equals(record.getDigest());
     }
 
     /** Needs no free space. The journals go first, so that no round is used without its files. */

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,13 +86,18 @@ final class TrackedTree implements Closeable {
 
     /** Returns whether the tree needs a {@link #scan}. It stores nothing. */
     boolean findChanges(TreeScanner.Stability stability) throws IOException {
-        var _ = find();
+        return findChanges(stability, _ -> true);
+    }
+
+    /** @param names those that may have changed */
+    boolean findChanges(TreeScanner.Stability stability, Predicate<ByteString> names) throws IOException {
+        var _ = find(names);
         return manifest.stamps().count() == 0
                 || (ChangeFinder.supports(roots.values()) ? !changed.isEmpty() : differs(stability));
     }
 
-    private ChangeFinder find() throws IOException {
-        ChangeFinder fresh = new ChangeFinder(manifest.stamps(), roots, ChangeFinder.Purpose.REFRESH);
+    private ChangeFinder find(Predicate<ByteString> names) throws IOException {
+        ChangeFinder fresh = new ChangeFinder(manifest.stamps(), roots, ChangeFinder.Purpose.REFRESH, names);
         changed = fresh.find();
         finder = fresh;
         return fresh;
@@ -106,7 +112,7 @@ final class TrackedTree implements Closeable {
             throws IOException {
         try (RenamedFiles renamed = new RenamedFiles(manifest, directory);
                 TreeScanner scanner = new TreeScanner(manifest, next, directory, stability, changes, progress)) {
-            renamed.index((finder == null ? find() : finder).missing());
+            renamed.index((finder == null ? find(_ -> true) : finder).missing());
             finder = null;
             var _ = scanner.scan(roots, changed, renamed);
         }

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,15 @@ final class TreeManifestStore {
 
     /** Returns the newest saved manifest with a matching digest. */
     Optional<StoredManifest> latest(Predicate<ByteString> digest) throws IOException {
+        return saved().filter(stored -> digest.test(stored.getDigest()))
+                .max(Comparator.comparingLong(StoredManifest::getNumber));
+    }
+
+    Optional<StoredManifest> oldest() throws IOException {
+        return saved().min(Comparator.comparingLong(StoredManifest::getNumber));
+    }
+
+    private Stream<StoredManifest> saved() throws IOException {
         List<StoredManifest> saved = new ArrayList<>();
         for (String name : CopyDirectories.list(directory)) {
             try {
@@ -64,9 +74,7 @@ final class TreeManifestStore {
                 // It counts as missing.
             }
         }
-        return saved.stream()
-                .filter(stored -> stored.hasStamps() && digest.test(stored.getDigest()))
-                .max(Comparator.comparingLong(StoredManifest::getNumber));
+        return saved.stream().filter(StoredManifest::hasStamps);
     }
 
     /** Opens a manifest, or a synced part of one; returns null if it is missing. */

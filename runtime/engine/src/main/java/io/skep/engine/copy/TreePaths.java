@@ -36,6 +36,14 @@ final class TreePaths {
         return left.length() - right.length();
     }
 
+    static ByteString lastName(ByteString path) {
+        int start = path.size();
+        while (start > 0 && path.byteAt(start - 1) != '/') {
+            start--;
+        }
+        return ByteString.copyFrom(path.substring(start).asReadOnlyByteBuffer());
+    }
+
     static boolean isBelow(String path, String directory) {
         return path.length() > directory.length()
                 && path.charAt(directory.length()) == '/'

@@ -61,7 +61,7 @@ final class StandbyCopyFaultsTest {
         RefreshPair pair = new RefreshPair(
                 directory.resolve("source/" + pairs), directory.resolve("standby/" + pairs), "one", "two");
         pair.checkpointBytes = TreeScanner.BLOCK_BYTES;
-        shell(pair.source, "touch one/z two/z");
+        shell(pair.source, "echo z > one/z; echo z > two/z");
         return pair;
     }
 

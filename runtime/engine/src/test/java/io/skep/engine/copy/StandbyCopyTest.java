@@ -213,6 +213,28 @@ final class StandbyCopyTest {
     }
 
     @Test
+    void countsARootAsEmptiedIfOnlyMarkersOrALogAreLeft() throws Exception {
+        var _ = pair.refresh();
+        change("mv photos/2026 .; echo 1 > photos/.mounted; touch photos/lock");
+        assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
+        change("mv 2026 photos; for i in $(seq 30); do echo $i > photos/2026/$i.xmp; done");
+        var _ = pair.refresh();
+        change("mv photos/2026 .; echo started > photos/log");
+        assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
+        change("tar cf photos/2026.tar 2026");
+        var _ = pair.refresh();
+    }
+
+    @Test
+    void sendsNoEmptiedRootToANewStandby() throws Exception {
+        var _ = pair.refresh();
+        StandbyCopy.delete(pair.target.resolve("copy"));
+        change("rm photos/2026/*");
+        assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
+        assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
+    }
+
+    @Test
     void addsAndRemovesRootsAtTheCommit() throws Exception {
         var _ = pair.refresh();
         String before = pair.listCopy();

@@ -12,6 +12,7 @@ import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.simulation.invariants.AcknowledgedWrites;
 import io.skep.simulation.invariants.ActivityRules;
 import io.skep.simulation.invariants.Invariants;
+import io.skep.simulation.invariants.PeriodicRules;
 import io.skep.simulation.invariants.ReplicaRules;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
@@ -23,6 +24,7 @@ import io.skep.wire.ReplicaReport;
 import io.skep.wire.ReportSessions;
 import io.skep.wire.VolumeOperation;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -46,6 +48,8 @@ final class ActivityCluster {
         final String id;
         final StackDataHost tasks;
         final HostReplicas replicas;
+        final HostCopyLeases leases;
+        final HostPeriodicCopies copies;
         int daemonOffTurns;
         int cutOffTurns;
         int linkOffTurns;
@@ -58,6 +62,13 @@ final class ActivityCluster {
             this.tasks = new StackDataHost(id, volumes, writes, _ -> {}, random);
             this.replicas = new HostReplicas(
                     tasks, volumes, writes, report -> send(this, report), ActivityCluster.this::meanwhile);
+            this.leases = new HostCopyLeases(ActivityCluster.this, this);
+            this.copies = new HostPeriodicCopies(ActivityCluster.this, this, random);
+            tasks.setPeriodic(copies);
+        }
+
+        boolean isOff() {
+            return daemonOffTurns > 0 && !tasks.runsContainers();
         }
 
         boolean reachesLeader() {
@@ -68,6 +79,7 @@ final class ActivityCluster {
     final SimulatedVolumes volumes = new SimulatedVolumes();
     final AcknowledgedWrites writes;
     final ActivityRules activities;
+    final PeriodicRules periodic;
     final List<Host> hosts;
 
     private final Trace trace;
@@ -82,7 +94,9 @@ final class ActivityCluster {
     ActivityCluster(ViolationRecorder verdict, Trace trace, Random random) {
         this.trace = trace;
         this.random = random;
-        this.writes = new AcknowledgedWrites(verdict, volumes);
+        this.writes = new AcknowledgedWrites(
+                verdict, volumes, (nodeId, mount) -> host(nodeId).leases.isFrozen(mount));
+        this.periodic = new PeriodicRules(verdict, volumes, writes);
         this.activities = new ActivityRules(verdict);
         this.replicaRules = new ReplicaRules(verdict, volumes);
         // With the manager among the three, a standby may be needed for the quorum.
@@ -108,11 +122,16 @@ final class ActivityCluster {
         Node.Builder node = SteppedLeader.node(id, id.equals(managerId)).toBuilder();
         node.getSpecBuilder()
                 .setAvailability(NODES.contains(id) ? NodeSpec.Availability.ACTIVE : NodeSpec.Availability.DRAIN);
+        node.getDescriptionBuilder().getReplicationBuilder();
         return node.build();
     }
 
     ClusterState state() {
         return leader.state();
+    }
+
+    Instant now() {
+        return leader.now();
     }
 
     Host host(String id) {
@@ -149,6 +168,8 @@ final class ActivityCluster {
 
     void turn() {
         leader.pass(TURN);
+        periodic.onTurn(
+                now(), (location, source) -> host(location.getNodeId()).copies.find(location.getId(), source));
         if (leaderlessTurns > 0 && --leaderlessTurns == 0) {
             log(() -> "a new leader");
             leader.elect();
@@ -203,8 +224,10 @@ final class ActivityCluster {
         if (host.reachesLeader() && (!faulty || random.nextInt(3) > 0) && host.seen.version() != state().version()) {
             host.seen = state();
             host.operations = VolumeOperations.ofNode(host.seen, host.id);
+            host.operations.forEach(periodic::checkOrder);
         }
         host.replicas.work(host.operations, leader.now());
+        host.leases.work(host.operations);
         host.tasks.work(faulty);
         if (host.reachesLeader()) {
             writes.setIsolating(host.id, StackUpdates.isolates(host.seen, ActivityStack.NAME));
@@ -236,7 +259,7 @@ final class ActivityCluster {
         }
     }
 
-    private boolean send(Host host, Command report) {
+    boolean send(Host host, Command report) {
         meanwhile();
         // A report of being in sync can do most harm by arriving late.
         boolean inSync = report.getReportVolume().getReplica().getEvent() == ReplicaReport.Event.IN_SYNC;
@@ -283,6 +306,7 @@ final class ActivityCluster {
         if (commit != null) {
             log(() -> Invariants.describe(commit));
             writes.committed(commit);
+            periodic.committed(commit);
             replicaRules.committed(commit);
             activities.committed(commit);
         }

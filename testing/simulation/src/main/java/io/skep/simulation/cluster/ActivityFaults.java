@@ -31,12 +31,7 @@ final class ActivityFaults {
         switch (random.nextInt(14)) {
             case 0, 1 -> powerOff(host, turns);
             case 2, 3 -> shutDown(host, turns);
-            case 4 -> {
-                log(host, "has no daemon", turns);
-                host.tasks.stopDaemon();
-                host.replicas.stopDaemon();
-                host.daemonOffTurns = turns;
-            }
+            case 4 -> killDaemon(host, turns);
             case 5, 6 -> cutOff(host, turns);
             case 7, 8, 9 -> unlink(host, 1 + random.nextInt(6));
             case 10 -> isolate(host, turns);
@@ -59,6 +54,30 @@ final class ActivityFaults {
                 }
             }
         }
+    }
+
+    /** Injects a fault that may outlast a lease. */
+    void injectLong(Host host) {
+        int turns = 10 + random.nextInt(40);
+        switch (random.nextInt(8)) {
+            case 0, 1 -> powerOff(host, turns);
+            case 2, 3 -> isolate(host, turns);
+            case 4 -> cutOff(host, turns);
+            case 5 -> cluster.loseLeader(turns);
+            case 6 -> killDaemon(host, turns);
+            default -> {
+                host.leases.giveUp();
+                killDaemon(host, turns);
+            }
+        }
+    }
+
+    private void killDaemon(Host host, int turns) {
+        log(host, "has no daemon", turns);
+        host.tasks.stopDaemon();
+        host.replicas.stopDaemon();
+        host.leases.stopDaemon();
+        host.daemonOffTurns = turns;
     }
 
     /** Only an administrator can help if the other replica is damaged too, or is being replaced. */
@@ -121,10 +140,11 @@ final class ActivityFaults {
         powerOff(host, turns);
     }
 
-    private void powerOff(Host host, int turns) {
+    void powerOff(Host host, int turns) {
         log(host, "is off", turns);
         host.tasks.losePower();
         host.replicas.losePower();
+        host.leases.stopDaemon();
         host.daemonOffTurns = turns;
     }
 

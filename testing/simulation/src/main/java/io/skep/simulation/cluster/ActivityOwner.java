@@ -5,6 +5,7 @@ import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.activity.ActivityLeases;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.simulation.invariants.AcknowledgedWrites;
@@ -90,7 +91,7 @@ final class ActivityOwner {
                 .toList();
     }
 
-    private String databaseNode() {
+    String databaseNode() {
         return stack.volumes(ActivityStack.DATABASE).stream()
                 .map(VolumeRecord::getNodeId)
                 .filter(id -> !id.isEmpty())
@@ -386,7 +387,9 @@ final class ActivityOwner {
                                     .filter(copy -> !copy.hasExpiresAt())
                                     .map(StaleCopy::getNodeId),
                             Replicas.kept(volume).stream().map(RetiredReplica::getNodeId))
-                    .filter(nodeId -> cluster.isHealed()
+                    // Periodic copies must cope with the old data that they leave.
+                    .filter(nodeId -> !PeriodicCopies.isWanted(volume)
+                            && cluster.isHealed()
                             && new Activities(cluster.state())
                                     .on(volume.getName())
                                     .isEmpty())

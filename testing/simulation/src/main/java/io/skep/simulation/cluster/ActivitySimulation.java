@@ -1,8 +1,11 @@
 package io.skep.simulation.cluster;
 
+import io.skep.apitypes.balance.LossForecast;
+import io.skep.apitypes.balance.LossForecast.AppOutcome;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
+import io.skep.control.verdict.LossPreview;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.replica.ReplicaStatus;
 import io.skep.simulation.cluster.ActivityStack.Layout;
@@ -12,18 +15,22 @@ import io.skep.simulation.environment.VirtualTime;
 import io.skep.simulation.invariants.AcknowledgedWrites;
 import io.skep.simulation.invariants.ActivityRules;
 import io.skep.simulation.invariants.Invariants;
+import io.skep.simulation.invariants.PeriodicRules;
 import io.skep.simulation.invariants.ReplicaRules;
 import io.skep.simulation.invariants.TaskPredicates;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
+import io.skep.wire.ProtectionSettings;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -48,6 +55,16 @@ public final class ActivitySimulation {
             ReplicaRules.PROMOTION,
             REPLICAS);
 
+    private static final String COPIES = "copies converge";
+    private static final String PREVIEW = "true previews";
+
+    /** The invariants that only a protected stack can violate. */
+    public static final Set<String> PROTECTION_RULES = Set.of(
+            PeriodicRules.FENCING, PeriodicRules.ONE_MOMENT, PeriodicRules.LOSS, PeriodicRules.KEPT, COPIES, PREVIEW);
+
+    /** An idle app must run again this soon after the loss of a node. */
+    private static final int RETURN_TURNS = 45;
+
     private static final int ROUNDS = 5;
     private static final int ROUND_TURNS = 40;
     private static final int RECOVERY_TURNS = 600;
@@ -58,6 +75,7 @@ public final class ActivitySimulation {
     private final ActivityStack stack;
     private final ActivityOwner owner;
     private final ActivityFaults faults;
+    private @Nullable ProtectionOwner protection;
     private int turns;
 
     ActivitySimulation(ViolationRecorder verdict, Trace trace, Random random) {
@@ -73,11 +91,24 @@ public final class ActivitySimulation {
         this.faults = new ActivityFaults(cluster, random);
     }
 
+    /** Creates a simulation in which the owner protects the stack, with periodic copies alone or beside replicas. */
+    static ActivitySimulation ofProtectedStack(ViolationRecorder verdict, Trace trace, Random random) {
+        Layout layout = SpecGenerator.pickOne(
+                List.of(Layout.PINNED, Layout.MIXED, Layout.HOST_PATH, Layout.HOST_PATH, Layout.HOST_PATH), random);
+        ActivitySimulation simulation = new ActivitySimulation(verdict, trace, layout, random);
+        boolean sync = layout == Layout.HOST_PATH && random.nextBoolean();
+        simulation.protection = new ProtectionOwner(
+                simulation.cluster, sync ? ProtectionSettings.Method.SYNC : ProtectionSettings.Method.PERIODIC, random);
+        return simulation;
+    }
+
     /** Runs this part of a seed's run alone. */
-    public static SimulatedCluster.Result runAlone(long seed, @Nullable Consumer<String> out) {
+    public static SimulatedCluster.Result runAlone(long seed, boolean protect, @Nullable Consumer<String> out) {
         ViolationRecorder verdict = new ViolationRecorder();
         Random random = random(seed);
-        ActivitySimulation simulation = new ActivitySimulation(verdict, new Trace(new VirtualTime(), out), random);
+        Trace trace = new Trace(new VirtualTime(), out);
+        ActivitySimulation simulation =
+                protect ? ofProtectedStack(verdict, trace, random) : new ActivitySimulation(verdict, trace, random);
         simulation.run();
         return new SimulatedCluster.Result(
                 verdict.first(),
@@ -100,10 +131,12 @@ public final class ActivitySimulation {
             recover();
             for (int round = 0; round < ROUNDS; round++) {
                 boolean replicated = cluster.state().volumes().values().stream().anyMatch(Replicas::isReplicated);
-                switch (random.nextInt(replicated ? 4 : 2)) {
+                switch (random.nextInt(protection != null ? 7 : replicated ? 4 : 2)) {
                     case 0 -> overlap(0);
                     case 1 -> overlap(10);
-                    default -> strainReplicas();
+                    case 2, 3 -> strainReplicas();
+                    case 4 -> outlastLeases();
+                    default -> loseNode(Objects.requireNonNull(protection));
                 }
                 recover();
             }
@@ -158,8 +191,86 @@ public final class ActivitySimulation {
         }
     }
 
+    private void outlastLeases() {
+        cluster.log(() -> "a round with long faults");
+        cluster.setFaulty(true);
+        cluster.activities.setCalm(false);
+        for (int turn = 0; turn < 3 * ROUND_TURNS; turn++) {
+            if (cluster.hasLeader() && random.nextInt(15) == 0) {
+                owner.doAnything();
+            }
+            if (random.nextInt(25) == 0) {
+                faults.injectLong(victim());
+            }
+            disturb(2);
+        }
+    }
+
+    /** Mostly the database's node. */
+    private ActivityCluster.Host victim() {
+        String nodeId = owner.databaseNode();
+        return nodeId.isEmpty() || random.nextInt(3) == 0
+                ? SpecGenerator.pickOne(cluster.hosts, random)
+                : cluster.host(nodeId);
+    }
+
+    /** Records the preview of a node's loss, perhaps during an operation, and cuts its power. */
+    private void loseNode(ProtectionOwner commands) {
+        cluster.activities.setCalm(false);
+        ActivityKind kind = SpecGenerator.pickOne(List.of(ActivityKind.values()), random);
+        // After these, the app needs the owner even without a fault.
+        boolean idle = random.nextInt(3) == 0
+                || Set.of(ActivityKind.RENAME, ActivityKind.REMOVAL, ActivityKind.RESTORE)
+                        .contains(kind);
+        if (!idle) {
+            owner.request(
+                    kind,
+                    ActivityStack.DATABASE,
+                    stack.volumes(ActivityStack.DATABASE).getFirst());
+        }
+        for (int turn = random.nextInt(15); turn > 0; turn--) {
+            turn();
+        }
+        ActivityCluster.Host host = victim();
+        LossForecast.Node preview = LossPreview.of(
+                cluster.state(), Objects.requireNonNull(cluster.state().nodes().get(host.id)), cluster.now());
+        if (preview.keepsQuorum()) {
+            LossForecast.App app =
+                    preview.apps().isEmpty() ? null : preview.apps().getFirst();
+            cluster.log(() -> "without " + host.id + ": " + app);
+            cluster.periodic.setPromise(
+                    app == null || app.losesWritesSince() == null ? Instant.MAX : app.losesWritesSince());
+            faults.powerOff(host, Integer.MAX_VALUE / 2);
+            requireOutcome(app == null ? AppOutcome.STAYS_UP : app.outcome(), idle, () -> commands.failOver(host.id));
+            cluster.periodic.setPromise(Instant.MIN);
+            host.daemonOffTurns = 1;
+        }
+    }
+
+    private void requireOutcome(AppOutcome outcome, boolean idle, Runnable failOver) {
+        if (outcome == AppOutcome.WAITS) {
+            return;
+        }
+        for (int turn = 0; turn < RETURN_TURNS || (!idle && turn < RECOVERY_TURNS && stopped() != null); turn++) {
+            turn();
+            if (turn == 10 && outcome == AppOutcome.RETURNS_AFTER_COMMAND) {
+                failOver.run();
+            }
+            // DRBD holds writes back until the leader has heard that the standby is gone.
+            if (idle && turn > 10 && outcome == AppOutcome.STAYS_UP && stopped() != null) {
+                break;
+            }
+        }
+        if (stopped() != null) {
+            throw verdict.violation(PREVIEW, "it said " + outcome + ", but " + stopped());
+        }
+    }
+
     /** A prompt change of the leader is no fault: it must abort nothing. */
     private void disturb(int faultPercent) {
+        if (protection != null && cluster.hasLeader() && random.nextInt(12) == 0) {
+            protection.doAnything();
+        }
         if (random.nextInt(100) < faultPercent) {
             faults.injectOne();
         } else if (random.nextInt(25) == 0) {
@@ -182,17 +293,31 @@ public final class ActivitySimulation {
         for (int turn = 0; turn < RECOVERY_TURNS; turn++) {
             if (cluster.hasLeader()) {
                 owner.tidyUp();
+                if (protection != null) {
+                    protection.tidyUp();
+                }
             }
             turn();
-            if (cluster.isHealed() && owner.isIdle() && unfinished() == null && unprotected() == null) {
+            if (cluster.isHealed()
+                    && owner.isIdle()
+                    && unfinished() == null
+                    && unprotected() == null
+                    && unsettled() == null) {
                 owner.onRecovery();
                 return;
             }
         }
         String unprotected = unprotected();
+        if (unprotected == null && unfinished() == null && unsettled() != null) {
+            throw verdict.violation(COPIES, String.valueOf(unsettled()));
+        }
         throw unprotected == null
                 ? verdict.violation(ActivityRules.ENDS, String.valueOf(unfinished()))
                 : verdict.violation(REPLICAS, unprotected);
+    }
+
+    private @Nullable String unsettled() {
+        return protection == null ? null : protection.unsettled(stack);
     }
 
     private @Nullable String unfinished() {
@@ -203,6 +328,11 @@ public final class ActivitySimulation {
         } else if (!stack.isDeployed()) {
             return "the stack cannot be deployed";
         }
+        return stopped();
+    }
+
+    private @Nullable String stopped() {
+        ClusterState state = cluster.state();
         for (Service service : SpecGenerator.sorted(state, Kind.SERVICE)) {
             List<Task> live = state.tasksOfService(service.getId()).stream()
                     .filter(TaskPredicates::isLive)

@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node of {@link StackDataSimulation} or {@link ActivitySimulation}. It advances its tasks and volume operations by
@@ -46,6 +47,14 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
     private final Map<String, Run> runs = new TreeMap<>();
     private final List<Runnable> steps = new ArrayList<>();
     private boolean faulty;
+    private @Nullable PeriodicWork periodic;
+
+    /** A node's part in periodic copies. */
+    interface PeriodicWork {
+        VolumeOperator.Execution start(VolumeOperation operation, VolumeOperator.Context context);
+
+        boolean admits(Task task);
+    }
 
     StackDataHost(
             String id, SimulatedVolumes volumes, VolumeObserver containers, Consumer<Task> onStart, Random random) {
@@ -64,7 +73,9 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
         private VolumeReport unsent = VolumeReport.getDefaultInstance();
 
         Run(VolumeOperation operation) {
-            this.execution = operator.start(operation, this);
+            this.execution = periodic != null && operation.hasPeriodic()
+                    ? periodic.start(operation, this)
+                    : operator.start(operation, this);
         }
 
         @Override
@@ -87,6 +98,14 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
                 waiting.clear();
             }
         }
+    }
+
+    void setPeriodic(PeriodicWork work) {
+        periodic = work;
+    }
+
+    boolean runsContainers() {
+        return !running.isEmpty();
     }
 
     static Command reportOn(VolumeOperation operation, VolumeReport.Builder report) {
@@ -259,7 +278,7 @@ final class StackDataHost implements SimulatedVolumeOperator.Machine {
                 }
                 VolumeClaims.require(claim, copy != null, copy == null ? 0 : copy.generation(claim));
             }
-            return true;
+            return periodic == null || periodic.admits(task);
         } catch (TaskFailure _) {
             return false;
         }

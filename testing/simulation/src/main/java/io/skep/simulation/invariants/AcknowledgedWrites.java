@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -39,6 +40,7 @@ public final class AcknowledgedWrites implements VolumeObserver {
 
     private final ViolationRecorder verdict;
     private final SimulatedVolumes volumes;
+    private final BiPredicate<String, String> frozen;
     private final Map<String, Writer> writers = new TreeMap<>();
     private final Set<String> isolatingNodes = new HashSet<>();
 
@@ -50,7 +52,9 @@ public final class AcknowledgedWrites implements VolumeObserver {
 
     private ClusterState latest = ClusterState.empty();
 
-    public AcknowledgedWrites(ViolationRecorder verdict, SimulatedVolumes volumes) {
+    /** @param frozen whether the writers on a node lack the lease for a mount */
+    public AcknowledgedWrites(ViolationRecorder verdict, SimulatedVolumes volumes, BiPredicate<String, String> frozen) {
+        this.frozen = frozen;
         this.verdict = verdict;
         this.volumes = volumes;
     }
@@ -123,6 +127,7 @@ public final class AcknowledgedWrites implements VolumeObserver {
         Writer writer = writers.get(task.getId());
         return writer != null
                 && !writer.isolated
+                && !isFrozen(writer)
                 && writer.mounts.values().stream().noneMatch(SimulatedVolumes.Copy::isBlocked);
     }
 
@@ -131,7 +136,25 @@ public final class AcknowledgedWrites implements VolumeObserver {
         writers.values().forEach(this::write);
     }
 
+    private boolean isFrozen(Writer writer) {
+        return writer.mounts.keySet().stream().anyMatch(name -> frozen.test(writer.task.getNodeId(), name));
+    }
+
+    boolean canWrite(String nodeId, String name) {
+        return writers.values().stream()
+                .anyMatch(writer ->
+                        writer.task.getNodeId().equals(nodeId) && writer.mounts.containsKey(name) && !isFrozen(writer));
+    }
+
+    /** Returns the last acknowledged writes, by the first names of their volumes. */
+    Map<String, Long> snapshot() {
+        return Map.copyOf(acknowledged);
+    }
+
     private void write(Writer writer) {
+        if (isFrozen(writer)) {
+            return;
+        }
         writer.mounts.forEach((name, copy) -> {
             if (copy.isBlocked()) {
                 return;

@@ -3,6 +3,7 @@ package io.skep.simulation.invariants;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;
@@ -22,6 +23,8 @@ import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.PeriodicSetState;
+import io.skep.wire.PeriodicTakeover;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ResourceReference;
@@ -946,6 +949,25 @@ public final class Invariants {
                         : "")
                 + (pair.getManual() ? " manual" : "")
                 + (pair.getPrimaryOutdated() ? " outdated" : "")
-                + (pair.getPrimaryUnavailable() ? " unavailable" : "");
+                + (pair.getPrimaryUnavailable() ? " unavailable" : "")
+                + describeCopies(volume);
+    }
+
+    private static String describeCopies(VolumeRecord volume) {
+        PeriodicSetState set = PeriodicCopies.set(volume);
+        PeriodicTakeover takeover = set.getTakeover();
+        String cause = takeover.getRequested()
+                ? " requested "
+                : takeover.getMoveId().isEmpty() ? " unattended " : " switchover ";
+        return !volume.getPeriodic().hasSet()
+                ? ""
+                : " pass " + set.getPasses() + " to " + set.getTarget().getNodeId()
+                        + (PeriodicCopies.hasCopy(volume)
+                                ? " copy " + PeriodicCopies.copy(volume).getPass() + " on "
+                                        + PeriodicCopies.standbyId(volume)
+                                : "")
+                        + (set.getLeased() ? " leased" : "")
+                        + (set.hasTakeover() ? cause + takeover.getPhase() : "")
+                        + (PeriodicCopies.isAway(volume) ? " away " : " ") + set.getError();
     }
 }

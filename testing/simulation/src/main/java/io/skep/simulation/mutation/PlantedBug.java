@@ -662,6 +662,42 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "allMatch(volume -> Replicas.pair(volume).getReleased())",
                     "allMatch(_ -> true)"),
             new PlantedBug(
+                    "a failover does not wait for the source's lease",
+                    "stopped source",
+                    "control/Takeovers",
+                    "stopped ? Phase.FENCED : Phase.FENCING",
+                    "Phase.FENCED"),
+            new PlantedBug(
+                    "a copy has the time at which its pass ended",
+                    "stated loss",
+                    "control/PeriodicPasses",
+                    ".setAsOf(pass.getStartedAt())",
+                    ".setAsOf(ProtoTimes.timestamp(now))"),
+            new PlantedBug(
+                    "a failover leaves a volume of its set behind",
+                    "consistent set",
+                    "control/Failover",
+                    "Stream.concat(set.volumes().stream(),",
+                    "Stream.concat(set.volumes().stream().limit(1),"),
+            new PlantedBug(
+                    "the reverse copy may replace any old data",
+                    "newer files",
+                    "control/PeriodicOperations",
+                    "copy.hasExpiresAt()",
+                    "true"),
+            new PlantedBug(
+                    "a preview ignores that a failover needs a command",
+                    "true previews",
+                    "control/Failover",
+                    "text.isEmpty() && manual.isEmpty()",
+                    "text.isEmpty()"),
+            new PlantedBug(
+                    "an unused copy is not deleted",
+                    "copies converge",
+                    "control/PeriodicCopies",
+                    "next.addAllRetired(unused)",
+                    "{}"),
+            new PlantedBug(
                     "a move proceeds during an import",
                     "one operation at a time",
                     "control/ConflictTable",

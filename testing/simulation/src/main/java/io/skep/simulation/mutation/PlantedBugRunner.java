@@ -111,9 +111,7 @@ public final class PlantedBugRunner {
                             // One thread, because two bugs are tried at a time.
                             List.of("-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=1"),
                             main,
-                            ActivitySimulation.RULES.contains(bug.rule())
-                                    ? List.of("--activities", "--seeds", String.valueOf(ACTIVITY_SEEDS_MAX), "--stop")
-                                    : List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop"))
+                            arguments(bug))
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             // Read to the end, because the process needs the directory until it exits.
@@ -125,6 +123,17 @@ public final class PlantedBugRunner {
         } finally {
             AtomicFiles.deleteTree(directory);
         }
+    }
+
+    private static List<String> arguments(PlantedBug bug) {
+        boolean protection = ActivitySimulation.PROTECTION_RULES.contains(bug.rule());
+        return protection || ActivitySimulation.RULES.contains(bug.rule())
+                ? List.of(
+                        protection ? "--protection" : "--activities",
+                        "--seeds",
+                        String.valueOf(ACTIVITY_SEEDS_MAX),
+                        "--stop")
+                : List.of("--seeds", String.valueOf(SEEDS_MAX), "--stop");
     }
 
     /** Returns whether the output reports a violation of the bug's expected invariant. */

@@ -50,6 +50,26 @@ class ActivitySimulationTest {
     }
 
     @Test
+    void protectedStacksKeepTheInvariantsAndReachTheirSituations() {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            ActivitySimulation.ofProtectedStack(verdict, trace, ActivitySimulation.random(seed))
+                    .run();
+            assertThat(verdict.first())
+                    .as("bin/simulate --protection --seed %d --trace", seed)
+                    .isNull();
+        }
+        assertThat(List.of(
+                        "unattended INSTALLING",
+                        "requested INSTALLING",
+                        "switchover INSTALLING",
+                        "PROMOTING epoch",
+                        " away ",
+                        "outcome=RETURNS,",
+                        "outcome=RETURNS_AFTER_COMMAND"))
+                .allMatch(situation -> lines.stream().anyMatch(line -> line.contains(situation)));
+    }
+
+    @Test
     void randomRunsKeepTheInvariantsAndReachTheirSituations() {
         Set<Pair> pairs = new HashSet<>();
         for (int seed = 0; seed < SEEDS; seed++) {

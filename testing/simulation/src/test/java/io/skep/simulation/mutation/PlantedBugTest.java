@@ -54,6 +54,7 @@ class PlantedBugTest {
                 "request outcomes are not recorded",
                 "reserved memory is not counted",
                 "a move proceeds during an import",
+                "a copy has the time at which its pass ended",
                 "an update completes before its last tasks run",
             })
     void plantedBugViolatesItsInvariant(String name) throws IOException, InterruptedException {

@@ -1,6 +1,5 @@
 package io.skep.simulation.invariants;
 
-import java.util.Objects;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.ViolationRecorder;
@@ -18,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -154,7 +154,9 @@ public final class PeriodicRules {
 
     private void requireAcceptedLoss(VolumeRecord volume) {
         String name = AcknowledgedWrites.firstName(AcknowledgedWrites.source(volume));
-        if (Objects.equals(acknowledged.getOrDefault(asOf(volume), Map.of()).get(name), writes.snapshot().get(name))) {
+        if (Objects.equals(
+                acknowledged.getOrDefault(asOf(volume), Map.of()).get(name),
+                writes.snapshot().get(name))) {
             // Nothing has been written since.
             return;
         }

@@ -122,7 +122,7 @@ public final class ControlPlane implements AutoCloseable {
                 withAuthorization(runtime.clock()),
                 withAuthorization(new NetworkAttachmentService(ports.store()::state, router, ports.ids())),
                 withAuthorization(new VolumeLeaseService(router)),
-                withAuthorization(new NeededImagesService(router, ports.store()::state)),
+                withAuthorization(new NeededImagesService(router, ports.store()::state, versions, ports.executor())),
                 withAuthorization(new StandbyTasksService(ports.store()::state)),
                 withAuthorization(new LogBrokerService(logs)),
                 withAuthorization(new LogRelayService(logs)),

@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Status;
 import io.skep.agent.transport.ManagerConnector;
@@ -12,6 +13,7 @@ import io.skep.image.SpareImages.Source;
 import io.skep.linux.AtomicFiles;
 import io.skep.wire.HeldImage;
 import io.skep.wire.HeldImages;
+import io.skep.wire.ImageDuties;
 import io.skep.wire.ImageDuty;
 import io.skep.wire.ImageKeeperFile;
 import io.skep.wire.ListNeededImagesRequest;
@@ -38,9 +40,13 @@ import org.slf4j.LoggerFactory;
  */
 final class ImageKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(ImageKeeper.class);
-    private static final Duration PERIOD = Duration.ofSeconds(3);
+
+    /** Between passes, because events come in bursts. */
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    private static final Duration RECONNECT_DELAY = Duration.ofSeconds(3);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration RETRY_PERIOD = Duration.ofSeconds(30);
+    private static final Duration RETRY_PERIOD = Duration.ofMinutes(1);
     private static final Duration REGISTRY_PERIOD = Duration.ofMinutes(10);
     private static final Duration UNUSED_REGISTRY_PERIOD = Duration.ofHours(1);
     private static final long RESERVE_BYTES = 1L << 30;
@@ -103,7 +109,7 @@ final class ImageKeeper {
     }
 
     void onEvent(EngineEvent event) {
-        if (event.type().equals("image") || event.action().equals("create")) {
+        if (event.type().equals("image")) {
             news.release();
         }
     }
@@ -144,7 +150,7 @@ final class ImageKeeper {
                 } catch (IOException | RuntimeException e) {
                     LOG.debug("image: failed to check the images of services: {}", e.toString());
                     boolean unsupported = Status.fromThrowable(e).getCode() == Status.Code.UNIMPLEMENTED;
-                    Thread.sleep(unsupported ? RETRY_PERIOD : PERIOD);
+                    Thread.sleep(unsupported ? RETRY_PERIOD : RECONNECT_DELAY);
                 }
             }
         } catch (InterruptedException _) {
@@ -167,12 +173,23 @@ final class ImageKeeper {
                 if (!duties.isEmpty() || held().getImagesCount() + stored.getCreatedNamesCount() > 0) {
                     pass(duties, connection);
                 }
-                // Many containers may start at once.
-                Thread.sleep(PERIOD.dividedBy(10));
-                var _ = news.tryAcquire(PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+                Thread.sleep(PAUSE);
+                awaitNews(connection, duties);
             }
         } finally {
             connection.close();
+        }
+    }
+
+    /** Returns when the duties or this node's images may have changed, or a retry is due. */
+    private void awaitNews(Connection manager, List<ImageDuty> known) throws InterruptedException {
+        ListenableFuture<ImageDuties> change = NeededImagesGrpc.newFutureStub(manager.channel())
+                .awaitOtherDuties(ImageDuties.newBuilder().addAllDuties(known).build());
+        change.addListener(news::release, Runnable::run);
+        try {
+            var _ = news.tryAcquire(RETRY_PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+        } finally {
+            change.cancel(true);
         }
     }
 
@@ -204,6 +221,7 @@ final class ImageKeeper {
         if (survey(duties, errors)) {
             // The duties follow from the report that has just changed.
             surveyed = List.of();
+            news.release();
             return;
         }
         for (ImageDuty duty : duties) {
@@ -286,8 +304,11 @@ final class ImageKeeper {
         if (answer == null
                 || hasPassed(duty.getCheckRegistry() ? REGISTRY_PERIOD : UNUSED_REGISTRY_PERIOD, answer.nanos())) {
             Source source = images.get().check(duty.getReference(), duty.getRegistryAuth());
-            // A short outage of the network must not copy every image.
-            boolean excused = source == Source.UNREACHABLE && answer != null && answer.source() == Source.PULLABLE;
+            // A short outage of the network, as after a power cut, must not copy every image.
+            boolean excused = source == Source.UNREACHABLE
+                    && (answer == null
+                            ? held().getImagesList().contains(describe(duty, own, true))
+                            : answer.source() == Source.PULLABLE);
             answer = new Answer(source, source == Source.PULLABLE || excused, System.nanoTime());
         }
         answers.put(question, answer);

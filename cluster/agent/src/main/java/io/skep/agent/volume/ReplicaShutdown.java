@@ -57,7 +57,7 @@ public final class ReplicaShutdown {
             var _ = send(pair, Event.STOPPING, pair.getPrimaryError());
         }
         Duration limit = switch (pair.getState()) {
-            case ALONE -> CONNECT_WAIT;
+            case ALONE -> pair.getStandbyError().isEmpty() ? CONNECT_WAIT : Duration.ZERO;
             case SYNCING -> WAIT_MAX;
             default -> Duration.ZERO;
         };

@@ -116,7 +116,7 @@ public final class DrbdHost {
     /** Creates and removes a device without a disk. A kernel may have the module, and still refuse that. */
     public void tryDevice() throws IOException {
         loadModule();
-        if (status(TRIAL_MINOR) != null) {
+        if (Files.exists(Path.of("/sys/block/drbd" + TRIAL_MINOR))) {
             // A daemon was killed during its trial.
             var _ = Programs.run(SETUP, "down", TRIAL);
         }

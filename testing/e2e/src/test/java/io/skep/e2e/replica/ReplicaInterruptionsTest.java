@@ -21,6 +21,7 @@ final class ReplicaInterruptionsTest {
     void theStandbyTakesOverWithEveryAcknowledgedRow() {
         try (ReplicaCluster cluster = new ReplicaCluster("rin", List.of(DATABASE))) {
             cluster.form();
+            Await.untilSucceeds(() -> cluster.lab.shell(1, "grep -q version /proc/drbd && ! grep cs: /proc/drbd"));
             cluster.deploy(1, "replicated", "1", "").expect();
             try (RowWriter writer = new RowWriter(cluster.lab, DATABASE)) {
                 int first = writer.awaitWrites();

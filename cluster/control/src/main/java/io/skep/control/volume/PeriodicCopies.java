@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -231,6 +232,7 @@ public final class PeriodicCopies {
     /**
      * Returns the next generation of a volume whose standby has installed its copy. The nodes exchange their roles.
      *
+     * @param state from before any volume of the set has changed its owner
      * @param temporary whether the data is expected to return
      */
     public static VolumeRecord takenOver(ClusterState state, VolumeRecord volume, boolean temporary, Instant now) {
@@ -239,7 +241,13 @@ public final class PeriodicCopies {
         String id = UUID.nameUUIDFromBytes(copy(volume).getLocation().getId().getBytes(StandardCharsets.UTF_8))
                 .toString()
                 .replace("-", "");
-        String homeId = volume.getPeriodic().getHomeId();
+        // Data that was added after a failover has no home of its own.
+        String homeId = state.volumes().values().stream()
+                .filter(member ->
+                        isAway(member) && set(member).getId().equals(set(volume).getId()))
+                .min(Comparator.comparing(VolumeRecord::getName))
+                .map(member -> member.getPeriodic().getHomeId())
+                .orElse("");
         boolean leavesHome = homeId.isEmpty() && !copy(volume).getLocation().getHome();
         return with(
                 VolumeRecords.withOwner(state, Holds.release(volume, set(volume).getId()), standby, now), next -> {
@@ -253,8 +261,8 @@ public final class PeriodicCopies {
                             .setHome(leavesHome);
                     if (homeId.equals(standby.getId())) {
                         next.clearHomeId();
-                    } else if (homeId.isEmpty() && temporary) {
-                        next.setHomeId(volume.getNodeId());
+                    } else {
+                        next.setHomeId(homeId.isEmpty() && temporary ? volume.getNodeId() : homeId);
                     }
                 });
     }

@@ -209,6 +209,7 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
                 .flatMap(volume -> names.contains(volume.getName())
                         ? volume.getPeriodic().getAbandonedList().stream().map(CompleteCopy::getLocation)
                         : PeriodicCopies.locations(volume))
-                .anyMatch(location::equals);
+                .map(CopyLocation::getId)
+                .anyMatch(location.getId()::equals);
     }
 }

@@ -138,6 +138,25 @@ final class PeriodicFailoverTest {
     }
 
     @Test
+    void dataThatWasAddedAfterAFailoverSharesTheHomeAndTheNextCopy() {
+        protect(PeriodicCluster.unattended());
+        nodes.replicas.deploy("redis", "pinned", "cache");
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settle();
+        assertThat(nodes.update("cache", update -> update.getAdoptBuilder().setNodeId("b")))
+                .isNull();
+        nodes.enable(PeriodicCluster.unattended().setStandbyId("c"), "cache");
+        nodes.settle();
+        nodes.cluster.setNodeState("b", NodeStatus.State.DOWN);
+        nodes.settleExcept(Role.DELETE);
+        assertThat(nodes.roles("cache")).isEqualTo("c ALONE b");
+        assertThat(nodes.volume("cache").getPeriodic().getHomeId()).isEqualTo("a");
+        assertThat(nodes.operations(Role.DELETE))
+                .extracting(VolumeOperation::getNodeId)
+                .doesNotContain("b");
+    }
+
+    @Test
     void aCopyThatIsTooOldWaitsForTheCommand() {
         protect(PeriodicCluster.unattended());
         nodes.cluster.advance(Duration.ofMinutes(61));

@@ -190,7 +190,8 @@ final class EngineReplica implements ReplicaDevice {
 
     @Override
     public boolean hasRoom(long primaryBytes, boolean connected) throws IOException {
-        boolean catchesUp = primaryBytes > 0 && order.getPair().getSparse();
+        // Only a sync frees what the primary has deleted meanwhile, so the difference may be negative.
+        boolean catchesUp = primaryBytes > 0 && order.getPair().getSparse() && !isHostFull();
         return resource.space()
                 .hasRoom(catchesUp ? primaryBytes - resource.space().diskBytes() : 0, connected);
     }

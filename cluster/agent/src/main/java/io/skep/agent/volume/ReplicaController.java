@@ -319,13 +319,13 @@ public final class ReplicaController {
         if (status.mounted()) {
             mountError = "";
         }
+        answerSeedRequest(status, peer);
         healer.follow(pair);
         ReplicaHealth seen = device.tend();
         health = seen.toBuilder()
                 .setDamaged(status.mounted() ? seen.getDamaged() : health.getDamaged())
                 .setGrowthError(growError)
                 .build();
-        answerSeedRequest(status, peer);
         boolean inSync = isInSync(status, peer);
         if (healer.step(order, health, inSync, status.mounted()) && inSync && send(Event.ALONE, 0)) {
             // The next connection copies the marked blocks.
@@ -410,7 +410,6 @@ public final class ReplicaController {
             if (status.disk() != Disk.DOWN) {
                 // DRBD marks the replica as outdated, and lets the primary continue even without a quorum.
                 device.down();
-                attachAt = Instant.MIN;
             }
             if (trusted) {
                 report(Event.STANDBY_OUTDATED);

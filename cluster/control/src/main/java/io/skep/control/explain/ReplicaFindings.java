@@ -95,7 +95,7 @@ public final class ReplicaFindings {
                             FindingCode.REPLICA_DAMAGED,
                             Severity.CRITICAL,
                             volume,
-                            "its file system on node " + owner + " has errors",
+                            "its file system on node " + owner + " has errors, or does not mount",
                             repair)
                     .withKey("file system"));
         }

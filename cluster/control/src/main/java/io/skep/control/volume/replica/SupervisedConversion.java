@@ -26,7 +26,9 @@ public record SupervisedConversion(VolumeRecord volume) implements SupervisedOpe
         VolumeProgress progress = pair.getProgress();
         SupervisedStep step;
         if (pair.getLast()) {
-            long bytes = Math.max(pair.getSizeBytes(), progress.getTotalBytes());
+            long bytes = Math.max(
+                    pair.getSparse() ? pair.getPrimaryHealth().getDiskBytes() : pair.getSizeBytes(),
+                    progress.getTotalBytes());
             step = SupervisedStep.of(pair.getId(), "the final copy")
                     .within(SupervisedStep.copyLimit(bytes, progress.getTotalFiles()))
                     .withProgress(progress);

@@ -44,7 +44,9 @@ public final class Lab implements AutoCloseable {
         this.net = net;
         this.cli = cli;
         this.state = Path.of("/var/tmp/skep-e2e-" + prefix);
+        // An aborted run may have left its hosts and files.
         hosts("down");
+        Shell.run("rm", "-rf", "--one-file-system", state.toString()).expect();
         this.diagnostics = LabLogs.register(
                 () -> hosts().stream().map(LabHost::clusterState).collect(Collectors.joining()) + logs());
     }

@@ -218,7 +218,7 @@ public final class PeriodicCopies {
         return (set(volume).getTarget().getId().equals(location.getId())
                         || copy(volume).getLocation().getId().equals(location.getId())
                         || volume.getPeriodic().getAbandonedCount() > 0)
-                && locations(volume).anyMatch(location::equals);
+                && locations(volume).map(CopyLocation::getId).anyMatch(location.getId()::equals);
     }
 
     /** Returns the copies that a record needs. */

@@ -53,6 +53,8 @@ final class ReplicatedVolumesTest {
 
     @Test
     void theFirstTaskOfALabelledVolumeClaimsItsReplica() {
+        // A newer standby pulls images when it checks the tasks.
+        cluster().node("b", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
         nodes.deploy("db", "replicated", "data");
         Task first = running();
         assertThat(first.getVolumeClaims(0).getReplicaId())
@@ -61,8 +63,7 @@ final class ReplicatedVolumesTest {
         nodes.settle();
         assertThat(nodes.roles("data")).isEqualTo("a IN_SYNC b");
         assertThat(running().getId()).isEqualTo(first.getId());
-        // A newer standby pulls images when it checks the tasks.
-        cluster().node("b", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.OBSERVED_APPS));
+
         assertThat(VolumeOperations.ofNode(cluster().state(), "b"))
                 .filteredOn(VolumeOperation::hasPull)
                 .extracting(pull -> pull.getPull().getImages(0).getReference())

@@ -2,6 +2,7 @@ package io.skep.control.protect;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.bind.BindSources;
 import io.skep.control.data.HostPathSurvey;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.StackUpdates;
@@ -130,13 +131,17 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
                 .isEmpty();
         Need otherwise = recorded || ofProject ? Need.STAYS : Need.NOTHING;
         if (known.getShared()
-                || copies.stream().anyMatch(copy -> copy.getState().getShared())
-                || host.providesMounts()) {
+                || copies.stream().anyMatch(copy -> copy.getState().getShared())) {
             return as(otherwise, "it is on a network or FUSE file system, which Skep does not copy");
         } else if (!host.isFixed() || !MountLabels.isReplaceable(host.path())) {
             return host.isRemembered() || otherwise == Need.STAYS
                     ? as(Need.STAYS, "it belongs to the host's system; keep the data in a directory such as /srv/NAME")
                     : as(Need.NOTHING, "");
+        } else if (host.providesMounts()) {
+            return as(
+                    Need.STAYS,
+                    "with a shared propagation, the task may mount a file system there; remove that option, or list the mount in "
+                            + SkepLabel.BACKUP_DISPOSABLE.key());
         } else if (!host.isBind()) {
             return as(
                     Need.STAYS,
@@ -192,7 +197,8 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
         return standbys.isEmpty()
                         || HostPathSurvey.questions(state, false).entrySet().stream()
                                 .anyMatch(asked -> asked.getValue().contains(known.getSource())
-                                        && !known.containsHasFiles(asked.getKey()))
+                                        && !known.containsHasFiles(asked.getKey())
+                                        && !BindSources.isMissing(state.nodes().get(asked.getKey()), known.getSource()))
                 ? as(Need.UNKNOWN, "waiting for a standby to say whether it has these files")
                 : this;
     }

@@ -3,14 +3,17 @@ package io.skep.control.volume;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.ConvertedBinds;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
+import io.skep.wire.ConvertedPath;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskSpec;
+import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -53,6 +56,7 @@ public final class ProjectBinds {
                 || given.getTask().getContainer().getMountsCount() == 0) {
             return given;
         }
+        requireConverted(state, given);
         ServiceSpec.Builder spec = given.toBuilder();
         for (Used used : current == null ? remembered(state, given.getAnnotations()) : mounted(before)) {
             for (Mount.Builder mount :
@@ -76,6 +80,33 @@ public final class ProjectBinds {
             }
         }
         return spec.build();
+    }
+
+    /** {@link ConvertedBinds} recognizes a converted directory only by its path on the node. */
+    private static void requireConverted(ClusterState state, ServiceSpec given) {
+        String name = given.getAnnotations().getName();
+        for (VolumeRecord volume : ConvertedBinds.all(state)) {
+            ConvertedPath path = volume.getProtection().getConverted();
+            Used used = new Used(
+                    path.getProjectDirectory(),
+                    path.getNodeId(),
+                    Mount.newBuilder().setSource(path.getHostPath()).build(),
+                    false,
+                    false);
+            for (Mount mount : given.getTask().getContainer().getMountsList()) {
+                if (!used.directory().isEmpty()
+                        && isOfOtherComputer(used, mount, given)
+                        && DataRecords.latestCopies(state, volume.getName()).stream()
+                                .anyMatch(use -> use.getService().equals(name)
+                                        && MountData.of(mount).isAt(use.getTarget()))) {
+                    throw new CommandException(
+                            CommandException.Code.FAILED_PRECONDITION,
+                            mount.getTarget() + " of service " + name + " has its data in the volume "
+                                    + volume.getName()
+                                    + ", and this client would replace that with its own files; deploy with Skep 0.5.0 or later");
+                }
+            }
+        }
     }
 
     /** A project may also have a socket. */

@@ -27,7 +27,8 @@ public final class VolumeWarnings {
         for (NamedMount mount : VolumeRecords.mounts(state, service)) {
             VolumeRecord volume = state.volumes().get(mount.name());
             if (volume == null && mount.isBind()) {
-                if (state.tasksOfService(service.getId()).stream().anyMatch(VolumeEnforcer::hasRun)) {
+                if (!ProtectedMounts.isOnlyProtected(service, mount)
+                        && state.tasksOfService(service.getId()).stream().anyMatch(VolumeEnforcer::hasRun)) {
                     warnings.add("the bind " + mount.hostPath()
                             + " is backed up only once all tasks run on one node with the current Skep");
                 }

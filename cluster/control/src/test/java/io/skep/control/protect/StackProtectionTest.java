@@ -352,5 +352,7 @@ final class StackProtectionTest {
         cluster.advance(Duration.ofSeconds(20));
 
         assertThat(nodes.nodesOf("db")).containsExactly("a");
+        assertThat(update(spec("db", Mount.Type.BIND, "/home/me/shop/db")))
+                .contains("has its data in the volume " + name);
     }
 }

@@ -69,7 +69,8 @@ final class LocalTransferEndpoints {
     }
 
     void addTo(Router router) {
-        router.add(LocalVolumeCalls.STAGE_IMPORT, call -> stage(ClusterVolumeEndpoints.name(call), call.body()));
+        router.add(
+                LocalVolumeCalls.STAGE_IMPORT, call -> stage(ClusterVolumeEndpoints.name(call), call.bodyFromNode()));
         router.add(
                 LocalVolumeCalls.IMPORT,
                 Router.InputMode.CONNECTION,

@@ -54,6 +54,11 @@ final class HostShutdown {
             if (requested || serviceManager.isHostShuttingDown()) {
                 LOG.info("host shutdown: stopping all containers");
                 try {
+                    if (serviceManager.isHostRebooting()) {
+                        // Without a lease, no periodic copy takes over unattended from a host that returns with all
+                        // writes.
+                        executor.releaseLeases();
+                    }
                     executor.prepareShutdown();
                     if (node != null) {
                         handOverAddress(node, proxy);

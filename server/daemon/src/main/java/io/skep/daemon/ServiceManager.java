@@ -87,18 +87,30 @@ record ServiceManager(List<Socket> sockets, String notifySocket) {
         }
     }
 
+    /** Returns whether the shutdown in progress is a reboot. */
+    boolean isHostRebooting() throws InterruptedException {
+        try {
+            return systemctl("list-jobs", "--full", "reboot.target", "soft-reboot.target", "kexec.target")
+                    .contains(".target");
+        } catch (IOException e) {
+            LOG.warn("failed to ask systemd whether the host will reboot; assuming that it stays off", e);
+            return false;
+        }
+    }
+
     void reloadUnits() throws IOException, InterruptedException {
         var _ = systemctl("daemon-reload");
     }
 
     /** Returns a command's output, which is empty without systemd. */
-    private String systemctl(String command) throws IOException, InterruptedException {
+    private String systemctl(String command, String... arguments) throws IOException, InterruptedException {
         Optional<String> systemctl = SearchPath.find("systemctl");
         if (notifySocket.isEmpty() || systemctl.isEmpty()) {
             return "";
         }
         ProcessBuilder builder =
                 new ProcessBuilder(systemctl.get(), command).redirectError(ProcessBuilder.Redirect.DISCARD);
+        builder.command().addAll(List.of(arguments));
         // systemctl would report its own exit status there.
         builder.environment().remove("NOTIFY_SOCKET");
         Process process = builder.start();

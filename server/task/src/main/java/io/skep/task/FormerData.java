@@ -193,6 +193,13 @@ final class FormerData {
         }
     }
 
+    /** Returns whether the old data has become a copy for good, so that {@link #putBack} will not return it. */
+    boolean isUsedUp(VolumeClaim claim, Root root) throws IOException {
+        return !root.getKept().isEmpty()
+                && (claim.getHostPath().isEmpty() || Path.of(root.getKept()).endsWith(SUPERSEDED))
+                && find(claim) == null;
+    }
+
     /** Returns where a complete copy has kept the replaced files of its base; empty if there were none to keep. */
     String settle(Root root) throws IOException {
         Path kept = Path.of(root.getKept());

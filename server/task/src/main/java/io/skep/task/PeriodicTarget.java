@@ -96,6 +96,10 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
             String kept = root.getKept().isEmpty() ? "" : former.settle(root);
             if (!kept.isEmpty()) {
                 report.addAllKept(PeriodicWorkers.kept(operation, claim, kept));
+            } else if (former.isUsedUp(claim, root)) {
+                // An entry without a location tells the leader that nothing is left.
+                PeriodicWorkers.kept(operation, claim, "")
+                        .forEach(gone -> report.addKeptBuilder().setVolume(gone.getVolume()));
             }
         }
     }

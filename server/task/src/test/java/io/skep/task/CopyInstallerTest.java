@@ -240,7 +240,7 @@ final class CopyInstallerTest implements VolumeOperator.Context {
         operation.getPeriodicBuilder().addAllReplace(List.of("db", "photos", "settings"));
         write("source/db/rows", "later");
 
-        assertThat(pass()).isEmpty();
+        assertThat(pass()).isEqualTo(Map.of("db", "", "photos", ""));
 
         assertThat(disk.resolve(ExternalData.DIRECTORY)).isEmptyDirectory();
         install();

@@ -53,10 +53,12 @@ public final class StackFailbackCommand implements Callable<Integer> {
         DaemonClient daemon = target.daemon();
         StackTakeover takeover = daemon.api()
                 .call(StackProtectionRoutes.FAIL_BACK.at(stack).withQuery(new ProtectionRequest.Query(dryRun)));
+        takeover.moves().stream()
+                .map(move -> (dryRun ? "Would move " : "Moving ") + "the data of stack " + stack + " from "
+                        + move.from() + " to " + move.to() + ".")
+                .distinct()
+                .forEach(line -> text.out().println(printable(line)));
         for (StackTakeover.Move move : takeover.moves()) {
-            text.out()
-                    .println(printable((dryRun ? "Would move " : "Moving ") + "the data of stack " + stack + " from "
-                            + move.from() + " to " + move.to() + "."));
             if (!dryRun) {
                 String volume = move.volumes().getFirst();
                 MoveDetails ended = MoveFollower.follow(

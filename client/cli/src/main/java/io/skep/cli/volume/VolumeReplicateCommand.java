@@ -181,7 +181,11 @@ final class VolumeReplicateCommand implements Callable<Integer> {
     }
 
     private boolean appliesTo(VolumeDetails volume) {
-        boolean hasCopies = volume.replication() != null && volume.replication().periodic() != null;
+        ReplicationDetails replication = volume.replication();
+        // A synchronous volume may have a home or kept files, but gets no pass.
+        boolean hasCopies = replication != null
+                && replication.periodic() != null
+                && (forgetKept || replication.method() != ReplicationDetails.Method.SYNC);
         return needsCopies() ? hasCopies : volume.hostPath().isEmpty() || isPeriodic() || (undo && hasCopies);
     }
 

@@ -44,7 +44,10 @@ record RebootImpact(ApiClient api) {
                 lines.add("the floating address is down until the host is back");
             }
             for (LossForecast.Service service : loss.services()) {
-                if (service.outcome() != LossForecast.Outcome.STAYS_UP) {
+                if (service.outcome() == LossForecast.Outcome.RETURNS && hasPeriodicData(loss, service.service())) {
+                    lines.add(service.service()
+                            + " may be down until the host is back: a failover of its app would lose writes");
+                } else if (service.outcome() != LossForecast.Outcome.STAYS_UP) {
                     lines.add(service.service()
                             + (service.outcome() == LossForecast.Outcome.WAITS
                                     ? " is down until the host is back: "
@@ -54,6 +57,12 @@ record RebootImpact(ApiClient api) {
             }
         }
         return lines;
+    }
+
+    private static boolean hasPeriodicData(LossForecast.Node loss, String service) {
+        return loss.apps().stream()
+                .anyMatch(app -> app.losesWritesSince() != null
+                        && (service.equals(app.app()) || service.startsWith(app.app() + "_")));
     }
 
     /** Returns the work that must end before a node reboots or its daemon restarts, or an empty string. */

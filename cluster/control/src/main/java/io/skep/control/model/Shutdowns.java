@@ -5,10 +5,12 @@ import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.wire.Cluster;
+import io.skep.wire.Node;
+import io.skep.wire.NodeSpec;
 import io.skep.wire.ReplicaPair;
 import org.jspecify.annotations.Nullable;
 
-/** Queries about {@code skep cluster shutdown}. */
+/** Queries about {@code skep cluster shutdown} and {@code reboot}. */
 public final class Shutdowns {
     private Shutdowns() {}
 
@@ -35,6 +37,16 @@ public final class Shutdowns {
     public static boolean awaits(ClusterState state, String nodeId) {
         ShutdownRecord shutdown = current(state);
         return shutdown != null && shutdown.bootIds().containsKey(nodeId);
+    }
+
+    /** Returns whether a node is paused during a rolling reboot, as it is for its turn. */
+    public static boolean isRebooting(ClusterState state, String nodeId) {
+        Cluster cluster = state.cluster();
+        Node node = state.nodes().get(nodeId);
+        return cluster != null
+                && cluster.getSpec().getAnnotations().containsLabels(SkepLabel.CLUSTER_REBOOT.key())
+                && node != null
+                && node.getSpec().getAvailability() == NodeSpec.Availability.PAUSE;
     }
 
     /** Returns whether all tasks have stopped, and the hosts are being powered off. */

@@ -4,7 +4,9 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.ProtectedMounts;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.SyncSupport;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.replica.FreshReplicas;
@@ -162,6 +164,8 @@ final class MethodAssignment {
         }
         if (protection.getMethod() == Method.PERIODIC) {
             volume.setPeriodicWish(periodic);
+        } else if (Replicas.isReplicated(volume.build())) {
+            volume.clearPeriodicWish();
         }
     }
 
@@ -178,6 +182,7 @@ final class MethodAssignment {
         if (hasMethod && choice.method() == Method.AUTO) {
             return;
         }
+        VolumeRecord before = volume.build();
         turnOff(volume);
         volume.getProtectionBuilder()
                 .setMethod(choice.method())
@@ -186,6 +191,10 @@ final class MethodAssignment {
                 .setUnmeasured(choice.equals(MethodChoice.UNMEASURED));
         if (choice.method() == Method.SYNC) {
             volume.getReplicationBuilder().setWanted(true);
+            if (before.hasPeriodicWish() && PeriodicCopies.hasCopy(before)) {
+                // The copies go on until the conversion has succeeded.
+                volume.setPeriodicWish(before.getPeriodicWish());
+            }
         }
     }
 
@@ -195,7 +204,11 @@ final class MethodAssignment {
         if (method == Method.PERIODIC) {
             volume.clearPeriodicWish();
         } else if (method == Method.SYNC && volume.hasReplication() && !isLabelled(volume)) {
-            volume.getReplicationBuilder().clearWanted().clearError().clearFailedAt();
+            volume.clearPeriodicWish()
+                    .getReplicationBuilder()
+                    .clearWanted()
+                    .clearError()
+                    .clearFailedAt();
         }
         volume.getProtectionBuilder()
                 .clearMethod()

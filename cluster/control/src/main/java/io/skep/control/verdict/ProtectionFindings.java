@@ -61,6 +61,7 @@ public final class ProtectionFindings {
             }
             all.addLeftovers(volume);
         }
+        all.addKept(copied);
         visible.nodes().values().forEach(node -> all.addUnready(visible, node));
         return List.copyOf(all.findings.values());
     }
@@ -174,20 +175,6 @@ public final class ProtectionFindings {
                                             ? "skep volume move " + name + " --to " + ShellWords.quote(home)
                                             : "skep stack failback " + ShellWords.quote(volume.getStack()))));
         }
-        for (KeptFiles kept : volume.getPeriodic().getKeptList()) {
-            if (!kept.getLocation().isEmpty()) {
-                add(
-                        "kept " + kept.getNodeId() + " " + kept.getLocation(),
-                        new Finding(
-                                FindingCode.FAILOVER_FILES_KEPT,
-                                Severity.NOTICE,
-                                subject(volume),
-                                describe(volume, kept),
-                                new Hint(
-                                        "take what you need and delete the rest; then end this notice",
-                                        "skep volume replicate " + name + " --forget-kept")));
-            }
-        }
         for (CompleteCopy copy : volume.getPeriodic().getAbandonedList()) {
             String node = VolumeRecords.nodeName(state, copy.getLocation().getNodeId());
             add(
@@ -196,22 +183,63 @@ public final class ProtectionFindings {
                             FindingCode.PERIODIC_COPY_UNUSED,
                             Severity.NOTICE,
                             subject(volume),
-                            "node " + node + " keeps a copy of the earlier data of " + SingleCopy.title(volume),
+                            "node " + node + " keeps a copy of the earlier data of " + SingleCopy.title(volume)
+                                    + (PeriodicCopies.awaitsReplica(volume, copy)
+                                            ? " until its replica is in sync"
+                                            : ""),
                             new Hint(
                                     "delete it, unless it has files that you need",
                                     "skep volume rm " + name + " --node " + ShellWords.quote(node))));
         }
     }
 
-    private String describe(VolumeRecord volume, KeptFiles kept) {
-        String place = "node " + VolumeRecords.nodeName(state, kept.getNodeId()) + " keeps earlier files of "
-                + SingleCopy.title(volume) + " in " + (kept.getLocation().startsWith("/") ? "" : "volume ")
-                + kept.getLocation();
+    private record Kept(VolumeRecord volume, KeptFiles files) {
+        /** Old data without newer files only takes up space, so a node's places share one notice. */
+        String key() {
+            return "kept " + files.getNodeId()
+                    + (files.hasSupersededBy() && files.getNewerFiles() == 0 ? "" : " " + files.getLocation());
+        }
+
+        String place() {
+            return (files.getLocation().startsWith("/") ? "" : "volume ") + files.getLocation();
+        }
+    }
+
+    private void addKept(List<VolumeRecord> volumes) {
+        Map<List<Object>, List<Kept>> notices = volumes.stream()
+                .flatMap(volume -> volume.getPeriodic().getKeptList().stream().map(files -> new Kept(volume, files)))
+                .filter(kept -> !kept.files().getLocation().isEmpty())
+                .collect(Collectors.groupingBy(
+                        kept -> List.of(subject(kept.volume()), kept.key()), LinkedHashMap::new, Collectors.toList()));
+        for (List<Kept> notice : notices.values()) {
+            Kept first = notice.getFirst();
+            List<String> places = notice.stream().map(Kept::place).distinct().toList();
+            String node = "node " + VolumeRecords.nodeName(state, first.files().getNodeId());
+            String message = places.size() == 1
+                    ? node + " keeps earlier files of " + SingleCopy.title(first.volume()) + " in " + first.place()
+                            + describeNewer(first.files())
+                    : node + " keeps earlier files, none newer than the copy that took over, in "
+                            + String.join(", ", places);
+            add(
+                    first.key(),
+                    new Finding(
+                            FindingCode.FAILOVER_FILES_KEPT,
+                            Severity.NOTICE,
+                            subject(first.volume()),
+                            message,
+                            new Hint(
+                                    "take what you need and delete the rest; then end this notice",
+                                    "skep volume replicate "
+                                            + ShellWords.quote(first.volume().getName()) + " --forget-kept")));
+        }
+    }
+
+    private static String describeNewer(KeptFiles kept) {
         long newer = kept.getNewerFiles();
         if (newer == 0) {
-            return place;
+            return "";
         }
-        return place + "; " + newer + (newer == 1 ? " is" : " are") + " newer than the copy that took over"
+        return "; " + newer + (newer == 1 ? " is" : " are") + " newer than the copy that took over"
                 + kept.getNewerNamesList().stream()
                         .limit(NAMES_MAX)
                         .collect(Collectors.joining(", ", ": ", newer > NAMES_MAX ? ", ..." : ""));

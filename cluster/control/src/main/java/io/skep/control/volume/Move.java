@@ -193,11 +193,15 @@ public final class Move {
     public void completeSwitchover() {
         ClusterState state = transaction.state();
         Instant expiry = now.plus(ProtoTimes.duration(move.getRetention()));
+        boolean drainsOnlyReplicas =
+                move.getDraining() && records(state, move).stream().allMatch(Replicas::isReplicated);
         for (VolumeRecord before : records(state, move)) {
             VolumeRecord volume =
                     released(before).toBuilder().setMove(completed()).build();
             if (Replicas.isReplicated(volume)) {
-                Replicas.putMoved(transaction, before, Replicas.swapped(state, volume, ReplicaPair.State.IN_SYNC, now));
+                VolumeRecord leaving = drainsOnlyReplicas ? PeriodicCopies.leavingHome(state, volume) : volume;
+                Replicas.putMoved(
+                        transaction, before, Replicas.swapped(state, leaving, ReplicaPair.State.IN_SYNC, now));
             } else {
                 PeriodicCopies.put(
                         transaction,

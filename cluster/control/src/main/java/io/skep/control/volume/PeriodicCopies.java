@@ -89,6 +89,11 @@ public final class PeriodicCopies {
         return hasCopy(volume) && copy(volume).getGeneration() != volume.getGeneration();
     }
 
+    /** Returns whether an abandoned copy only bridges the first sync. All others are of earlier generations. */
+    public static boolean awaitsReplica(VolumeRecord volume, CompleteCopy abandoned) {
+        return Replicas.isReplicated(volume) && abandoned.getGeneration() == volume.getGeneration();
+    }
+
     public static Duration interval(VolumeRecord volume) {
         PeriodicSettings wish = volume.getPeriodicWish();
         return wish.hasInterval() ? ProtoTimes.duration(wish.getInterval()) : INTERVAL_DEFAULT;
@@ -119,6 +124,17 @@ public final class PeriodicCopies {
     /** Returns whether a failover or a drain has taken the data from its home. */
     public static boolean isAway(VolumeRecord volume) {
         return !volume.getPeriodic().getHomeId().isEmpty();
+    }
+
+    /** Records the node that a replicated volume leaves, if its stack's periodic data is at home there. */
+    public static VolumeRecord leavingHome(ClusterState state, VolumeRecord volume) {
+        boolean home = !isAway(volume)
+                && !volume.getStack().isEmpty()
+                && state.volumes().values().stream()
+                        .filter(other -> other.getStack().equals(volume.getStack()) && isActive(other))
+                        .map(other -> isAway(other) ? other.getPeriodic().getHomeId() : other.getNodeId())
+                        .anyMatch(volume.getNodeId()::equals);
+        return home ? with(volume, next -> next.setHomeId(volume.getNodeId())) : volume;
     }
 
     /** Returns whether the standby has been told to use up its copy. */

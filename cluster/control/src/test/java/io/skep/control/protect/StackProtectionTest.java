@@ -11,15 +11,19 @@ import io.skep.control.activity.ActivityLeases;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumePinner;
+import io.skep.control.volume.replica.PeriodicCluster;
 import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeActivity;
+import io.skep.wire.ChangePeriodicCopy;
 import io.skep.wire.ChangeStackProtection;
 import io.skep.wire.Command;
+import io.skep.wire.CopyLocation;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.DataMeasurement;
 import io.skep.wire.Mount;
@@ -181,6 +185,53 @@ final class StackProtectionTest {
         protect(Method.SYNC);
         assertThat(volume("data").hasPeriodicWish()).isFalse();
         assertThat(volume("data").getReplication().getWanted()).isTrue();
+    }
+
+    private PeriodicCluster beginSwitchToSync() {
+        PeriodicCluster copies = new PeriodicCluster(nodes);
+        nodes.deploy("db", "pinned", "data", "logs");
+        protect(Method.PERIODIC);
+        copies.settle();
+        protect(Method.SYNC);
+        return copies;
+    }
+
+    @Test
+    void aPeriodicCopyStaysUntilTheReplicasAreInSync() {
+        PeriodicCluster copies = beginSwitchToSync();
+        CopyLocation copy = PeriodicCopies.copy(volume("data")).getLocation();
+        cluster.invariant = state -> assertThat(state.volumes().values())
+                .allMatch(volume -> Replicas.isInSync(volume)
+                        || PeriodicCopies.locations(volume).anyMatch(copy::equals));
+
+        copies.settle();
+
+        assertThat(cluster.state().volumes().values())
+                .allMatch(Replicas::isInSync)
+                .noneMatch(volume -> volume.hasPeriodic() || volume.hasPeriodicWish());
+    }
+
+    @Test
+    void aPeriodicCopyTakesOverFromANodeThatIsLostDuringTheConversion() {
+        PeriodicCluster copies = beginSwitchToSync();
+        cluster.setNodeState("a", NodeStatus.State.DOWN);
+        copies.settle();
+
+        copies.run("data", ChangePeriodicCopy.Builder::getFailOverBuilder);
+        copies.settle();
+
+        assertThat(nodes.nodesOf("db")).containsExactly("b");
+    }
+
+    @Test
+    void turningItOffDuringTheConversionEndsBothMethods() {
+        PeriodicCluster copies = beginSwitchToSync();
+
+        unprotect();
+        copies.settle();
+
+        assertThat(cluster.state().volumes().values())
+                .noneMatch(volume -> volume.hasPeriodic() || volume.hasReplication());
     }
 
     @Test

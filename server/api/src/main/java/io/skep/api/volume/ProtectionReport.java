@@ -133,7 +133,11 @@ final class ProtectionReport {
         return new PlaceOnNode(
                 standbys.getOrDefault(volume.getName(), Node.getDefaultInstance())
                         .getId(),
-                new DataPlace(volume.getPeriodicWish().getDirectory(), ""));
+                new DataPlace(
+                        method(volume) == Method.PERIODIC
+                                ? volume.getPeriodicWish().getDirectory()
+                                : "",
+                        ""));
     }
 
     ProtectionDetails describe(Map<PlaceOnNode, DataMeasurement> measured) {

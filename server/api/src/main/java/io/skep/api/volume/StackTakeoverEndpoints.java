@@ -95,7 +95,10 @@ final class StackTakeoverEndpoints {
                                 && (PeriodicCopies.set(volume).getFailures() > 0
                                         || PeriodicCopies.set(volume).hasTakeover()))
                 : sets(lost, volume -> volume.getPeriodic().hasSet());
-        if (!sets.isEmpty() || (lost.isEmpty() && all.stream().anyMatch(PeriodicCopies::isAway))) {
+        if (!sets.isEmpty()
+                || (lost.isEmpty()
+                        && all.stream()
+                                .anyMatch(volume -> PeriodicCopies.isAway(volume) && !Replicas.isReplicated(volume)))) {
             return sets;
         }
         String reason = lost.isEmpty()

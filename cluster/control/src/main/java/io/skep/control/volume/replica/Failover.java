@@ -261,9 +261,12 @@ public final class Failover {
 
     private static void changeOwner(Transaction transaction, Instant now, List<VolumeRecord> volumes) {
         ClusterState state = transaction.state();
+        // Replicas that share tasks with a set go home with it.
+        boolean withSet = !volumes.stream().allMatch(Replicas::isReplicated);
         for (VolumeRecord volume : volumes) {
             if (Replicas.isReplicated(volume)) {
-                Replicas.putMoved(transaction, volume, Replicas.swapped(state, volume, State.ALONE, now));
+                VolumeRecord leaving = withSet ? volume : PeriodicCopies.leavingHome(state, volume);
+                Replicas.putMoved(transaction, volume, Replicas.swapped(state, leaving, State.ALONE, now));
             } else {
                 PeriodicCopies.put(
                         transaction,

@@ -5,6 +5,7 @@ import io.skep.common.HumanDuration;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.model.Shutdowns;
 import io.skep.control.update.UpdateFailover;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.PeriodicCopies;
@@ -135,9 +136,11 @@ final class FailoverRules {
                         .anyMatch(volume -> Replicas.pair(volume).getManual())) {
             return "its node or its standby is needed for the quorum"
                     + (set.shared().hasUnfitSince() ? ", or the standby was down" : "");
+        } else if (Shutdowns.isRebooting(state, set.sourceId())) {
+            return "node " + VolumeRecords.ownerName(state, set.first()) + " is paused for \"skep cluster reboot\"";
         } else if (!set.shared().getLeased()) {
             return "node " + VolumeRecords.ownerName(state, set.first())
-                    + " holds no lease, because its skepd was stopped or it cannot reach the standby on UDP port 7800";
+                    + " holds no lease, because its skepd was stopped, it is rebooting, or it cannot reach the standby on UDP port 7800";
         } else if (set.volumes().stream().anyMatch(PeriodicCopies::isOfEarlierData)) {
             return "the copy is from before a restore, an import or a rollback of the data";
         }

@@ -32,6 +32,7 @@ final class PeriodicMembership {
                     } else if (departed && next.hasCopy() && !wasMoved(volume)) {
                         next.addAbandoned(next.getCopy()).clearCopy();
                     } else if (!PeriodicCopies.isActive(volume)) {
+                        keepUntilInSync(state, volume, next);
                         next.clearCopy();
                     }
                     if (departed || !PeriodicCopies.isActive(volume)) {
@@ -49,6 +50,26 @@ final class PeriodicMembership {
                         next.clearRetryAt().setRetries(next.getRetries() + 1);
                     }
                 }));
+    }
+
+    /**
+     * Keeps the copy of a volume that has become replicated until its standby is in sync. That is not done if other
+     * data stays in the set, because all of that would need a new copy.
+     */
+    private static void keepUntilInSync(ClusterState state, VolumeRecord volume, PeriodicState.Builder next) {
+        if (!Replicas.isReplicated(volume)) {
+            return;
+        }
+        if (Replicas.isInSync(volume)) {
+            next.clearAbandoned()
+                    .addAllAbandoned(volume.getPeriodic().getAbandonedList().stream()
+                            .filter(copy -> !PeriodicCopies.awaitsReplica(volume, copy))
+                            .toList());
+        } else if (next.hasCopy()
+                && PeriodicSet.recorded(state, volume).volumes().stream()
+                        .allMatch(member -> member.getReplication().getWanted())) {
+            next.addAbandoned(next.getCopy().toBuilder().setGeneration(volume.getGeneration()));
+        }
     }
 
     /** Unlike a release, an adoption or a restore, a move continues the data that the copy is of. */

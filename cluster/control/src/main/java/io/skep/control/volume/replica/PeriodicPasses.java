@@ -225,6 +225,26 @@ final class PeriodicPasses {
         }
     }
 
+    /** Forgets old data that has become the copy. A host path that may return to its place stays barred to tasks. */
+    private static VolumeRecord withoutUsedUp(VolumeRecord volume, CopyLocation target, VolumeReport report) {
+        List<KeptFiles> reported = report.getPeriodic().getKeptList().stream()
+                .filter(kept -> kept.getVolume().equals(volume.getName()))
+                .toList();
+        boolean nothingLeft =
+                reported.stream().allMatch(kept -> kept.getLocation().isEmpty());
+        if (reported.isEmpty() || (!volume.getHostPath().isEmpty() && (target.getHome() || !nothingLeft))) {
+            return volume;
+        }
+        List<KeptFiles> left = volume.getPeriodic().getKeptList().stream()
+                .filter(kept -> !(nothingLeft
+                        && kept.getNodeId().equals(target.getNodeId())
+                        && PeriodicOperations.isInPlace(volume, kept)))
+                .toList();
+        return PeriodicCopies.with(
+                VolumeRecords.withoutCopy(volume, target.getNodeId()),
+                next -> next.clearKept().addAllKept(left));
+    }
+
     private static void complete(
             Transaction transaction, Instant now, PeriodicSet set, PeriodicPass pass, VolumeReport report) {
         Map<String, Long> sizes = report.getPeriodic().getSizeBytesMap();
@@ -237,32 +257,27 @@ final class PeriodicPasses {
                 || (set.switchover() != null && set.volumes().stream().anyMatch(isFirst));
         for (VolumeRecord volume : set.volumes()) {
             List<KeptFiles.Builder> kept = PeriodicOperations.kept(volume, report);
-            // The old volume has become the copy. An old host path stays barred to tasks.
-            boolean seeded = volume.getHostPath().isEmpty() && !kept.isEmpty();
-            PeriodicCopies.put(
-                    transaction,
-                    PeriodicCopies.with(
-                            seeded ? VolumeRecords.withoutCopy(volume, target.getNodeId()) : volume, next -> {
-                                next.clearPass()
-                                        .clearEmptied()
-                                        .clearEmptyAccepted()
-                                        .getCopyBuilder()
-                                        .setLocation(target)
-                                        .setPass(pass.getNumber())
-                                        .setAsOf(pass.getStartedAt())
-                                        .setCompletedAt(ProtoTimes.timestamp(now))
-                                        .setGeneration(volume.getGeneration())
-                                        .setSizeBytes(sizes.getOrDefault(
-                                                volume.getName(),
-                                                PeriodicCopies.copy(volume).getSizeBytes()));
-                                next.getSetBuilder()
-                                        .setDue(due)
-                                        .clearError()
-                                        .clearFailedAt()
-                                        .clearFailures()
-                                        .clearRejectedIds();
-                                kept.forEach(found -> PeriodicOperations.relocate(volume, next, found));
-                            }));
+
+            PeriodicCopies.put(transaction, PeriodicCopies.with(withoutUsedUp(volume, target, report), next -> {
+                next.clearPass()
+                        .clearEmptied()
+                        .clearEmptyAccepted()
+                        .getCopyBuilder()
+                        .setLocation(target)
+                        .setPass(pass.getNumber())
+                        .setAsOf(pass.getStartedAt())
+                        .setCompletedAt(ProtoTimes.timestamp(now))
+                        .setGeneration(volume.getGeneration())
+                        .setSizeBytes(sizes.getOrDefault(
+                                volume.getName(), PeriodicCopies.copy(volume).getSizeBytes()));
+                next.getSetBuilder()
+                        .setDue(due)
+                        .clearError()
+                        .clearFailedAt()
+                        .clearFailures()
+                        .clearRejectedIds();
+                kept.forEach(found -> PeriodicOperations.relocate(volume, next, found));
+            }));
         }
         if (pass.getLast()) {
             Takeovers.begin(

@@ -2,11 +2,15 @@ package io.skep.control.volume.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
+import io.skep.control.explain.DataFindings;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.scheduler.NodeFit;
+import io.skep.control.verdict.ProtectionFindings;
 import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.PeriodicCopies;
@@ -16,6 +20,7 @@ import io.skep.control.volume.VolumePinner;
 import io.skep.store.Kind;
 import io.skep.wire.BindSource;
 import io.skep.wire.ChangePeriodicCopy;
+import io.skep.wire.Cluster;
 import io.skep.wire.Command;
 import io.skep.wire.DataUse;
 import io.skep.wire.Mount;
@@ -34,9 +39,13 @@ import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class PeriodicFailoverTest {
     private PeriodicCluster nodes = new PeriodicCluster(ReplicatedCluster.ofThreeWorkers());
@@ -119,6 +128,121 @@ final class PeriodicFailoverTest {
         assertThat(nodes.volume("data").getPeriodic().getKeptList()).isEmpty();
         nodes.run("data", change -> change.setForgetKept(true));
         assertThat(nodes.volume("photos").getPeriodic().getKeptList()).isEmpty();
+    }
+
+    private void completePassOnOldData(String name) {
+        VolumeReport.Builder done = VolumeReport.newBuilder().setState(VolumeReport.State.SUCCEEDED);
+        done.getPeriodicBuilder().addKeptBuilder().setVolume(name);
+        assertThat(nodes.report(nodes.operation(Role.RECEIVE), done)).isTrue();
+    }
+
+    @Test
+    void oldDataThatHasBecomeTheCopyIsForgotten() {
+        protect(PeriodicCluster.unattended());
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settle();
+        nodes.cluster.setNodeState("a", NodeStatus.State.READY);
+        nodes.settleExcept(Role.RECEIVE);
+        completePassOnOldData("photos");
+        assertThat(nodes.volume("photos").getPeriodic().getKeptList()).isEmpty();
+        assertThat(nodes.volume("data").getPeriodic().getKeptList()).hasSize(1);
+
+        nodes.run("photos", change -> change.setFailBack(true));
+        nodes.settleExcept(
+                order -> order.getRole() == Role.RECEIVE && order.getPeerId().equals("a"));
+        completePassOnOldData("photos");
+        nodes.run("photos", change -> change.setDisable(true));
+        nodes.settle();
+
+        assertThat(nodes.volume("photos").getStaleCopiesList()).isEmpty();
+        assertThat(nodes.volume("data").getStaleCopiesList()).hasSize(1);
+        assertThat(DataFindings.of(nodes.cluster.state(), nodes.cluster.state()))
+                .isEmpty();
+    }
+
+    @Test
+    void oldDataWithoutNewerFilesSharesOneNotice() {
+        nodes.replicas.deploy("redis", "pinned", "cache");
+        nodes.enable(PeriodicCluster.unattended(), "cache");
+        protect(PeriodicCluster.unattended());
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settle();
+        nodes.cluster.setNodeState("a", NodeStatus.State.READY);
+        for (VolumeOperation keep : nodes.operations(Role.KEEP)) {
+            String name = keep.getVolumes(0).getName();
+            if (!name.equals("photos")) {
+                VolumeReport.Builder done = VolumeReport.newBuilder().setState(VolumeReport.State.SUCCEEDED);
+                done.getPeriodicBuilder().addKeptBuilder().setVolume(name).setLocation(name);
+                assertThat(nodes.report(keep, done)).isTrue();
+            }
+        }
+        nodes.settle();
+
+        assertThat(ProtectionFindings.of(nodes.cluster.state(), nodes.cluster.state(), Instant.EPOCH))
+                .filteredOn(finding -> finding.code() == FindingCode.FAILOVER_FILES_KEPT)
+                .extracting(Finding::message)
+                .containsExactly(
+                        "node host-a keeps earlier files, none newer than the copy that took over, in volume cache, volume data",
+                        "node host-a keeps earlier files of volume photos in volume photos; 1 is newer than the copy that took over: new.jpg");
+    }
+
+    @Test
+    void aRollingRebootIsAwaitedDespiteTheLease() {
+        protectMixed(PeriodicCluster.unattended());
+        nodes.cluster.setAvailability("a", NodeSpec.Availability.PAUSE);
+        assertThat(outlook().unattended()).isTrue();
+        Cluster.Builder cluster = Objects.requireNonNull(nodes.cluster.state().cluster()).toBuilder();
+        cluster.getSpecBuilder().getAnnotationsBuilder().putLabels(SkepLabel.CLUSTER_REBOOT.key(), "{}");
+        nodes.cluster.change(transaction -> transaction.put(Kind.CLUSTER, cluster.build()));
+
+        assertRebootIsAwaited();
+    }
+
+    @Test
+    void aRebootThatHasGivenUpItsLeaseIsAwaited() {
+        protectMixed(PeriodicCluster.unattended());
+        assertThat(nodes.report(nodes.operation(Role.HOLD_LEASE), PeriodicReport.Event.UNLEASED))
+                .isTrue();
+
+        assertRebootIsAwaited();
+    }
+
+    private void assertRebootIsAwaited() {
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settle();
+        assertThat(outlook().whyManual()).contains("reboot");
+
+        nodes.cluster.setNodeState("a", NodeStatus.State.READY);
+        nodes.cluster.setAvailability("a", NodeSpec.Availability.ACTIVE);
+        nodes.settle();
+        assertThat(nodes.replicas.nodesOf("web")).containsExactly("a");
+        assertThat(outlook().unattended()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReplicaThatSharesNoTaskWithTheSetGoesHomeToo(boolean drain) {
+        nodes.replicas.deploy("search", "pinned", "index");
+        assertThat(nodes.update("index", update -> update.setReplicate(true))).isNull();
+        protect(PeriodicCluster.unattended());
+        if (drain) {
+            nodes.cluster.setAvailability("a", NodeSpec.Availability.DRAIN);
+        } else {
+            nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        }
+        nodes.settle();
+        nodes.cluster.setNodeState("a", NodeStatus.State.READY);
+        nodes.cluster.setAvailability("a", NodeSpec.Availability.ACTIVE);
+        nodes.settle();
+        assertThat(nodes.replicas.nodesOf("search")).containsExactly("b");
+
+        nodes.run("photos", change -> change.setFailBack(true));
+        nodes.run("index", change -> change.setFailBack(true));
+        nodes.settle();
+
+        assertThat(nodes.replicas.nodesOf("web")).containsExactly("a");
+        assertThat(nodes.replicas.roles("index")).isEqualTo("a IN_SYNC b");
+        assertThat(nodes.volume("index").hasPeriodic()).isFalse();
     }
 
     @Test
@@ -424,6 +548,13 @@ final class PeriodicFailoverTest {
         nodes.run(name, change -> change.setFailBack(true));
         nodes.settle();
         assertThat(nodes.replicas.nodesOf("app")).containsExactly("a");
+
+        assertThat(nodes.volume(name).getStaleCopiesList()).hasSize(1);
+        nodes.run(name, change -> change.setCopyNow(true));
+        completePassOnOldData(name);
+        assertThat(nodes.volume(name).getStaleCopiesList()).isEmpty();
+        assertThat(DataFindings.of(nodes.cluster.state(), nodes.cluster.state()))
+                .noneMatch(finding -> finding.code() == FindingCode.DATA_SECOND_COPY);
 
         nodes.replicas.update("app", spec -> spec.getAnnotationsBuilder().removeLabels(SkepLabel.DATA_MOUNTS.key()));
         nodes.settle();

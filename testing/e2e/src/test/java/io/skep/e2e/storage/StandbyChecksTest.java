@@ -40,18 +40,31 @@ class StandbyChecksTest {
             assertThat(manager.skep("status", "--all").expect())
                     .contains("stack shop: one copy", "skep stack protect shop");
 
-            // Now only the registry has the image, and the standby cannot reach that.
-            owner.docker("rmi", "-f", image).expect();
-            standby.exec("ip", "route", "add", "unreachable", lab.gateway()).expect();
+            // No node has this image yet. The registry says that it lacks it only to a client with credentials.
+            String late = registry.address() + "/late:1";
+            manager.docker(
+                            "service",
+                            "create",
+                            "-d",
+                            "--name=shop_idle",
+                            "--replicas=0",
+                            "--label=com.docker.stack.namespace=shop",
+                            "--no-resolve-image",
+                            "--with-registry-auth",
+                            late)
+                    .expect();
             manager.skep("stack", "protect", "shop", "-y", "-d", "--method=periodic", "--accept-loss=1h")
                     .expect();
             awaitStatus(
-                    "could not start it: failed to pull " + image,
+                    "could not start it: failed to pull " + late + ": manifest for ",
                     "bind source " + disk + "/bus.sock does not exist there");
             Await.untilPrints(() -> manager.skep("stack", "ls"), "would wait");
 
             standby.exec("touch", disk + "/bus.sock").expect();
-            standby.exec("ip", "route", "del", "unreachable", lab.gateway()).expect();
+            owner.docker("tag", image, late).expect();
+            owner.docker("push", "-q", late).expect();
+            owner.docker("rmi", late).expect();
+            Await.untilSucceeds(() -> standby.docker("image", "inspect", late));
             awaitSurvival();
         }
         standby.docker("run", "-d", "--name=other", "-p", "8080:80", "localhost/db:1", "sleep", "3600")
@@ -64,6 +77,7 @@ class StandbyChecksTest {
         assertThat(manager.skep("node", "preview-loss", owner.name()).expect())
                 .containsPattern("shop +returns +shop_db: on " + standby.name());
 
+        owner.disconnect();
         owner.powerOff();
 
         standby.awaitPage("8080/", "shipped");
@@ -90,7 +104,7 @@ class StandbyChecksTest {
         owner.docker("commit", owner.docker("create", "localhost/db:1", "true").expect(), image)
                 .expect();
         owner.docker("login", "-u", "bee", "-p", "honey", registry.address()).expect();
-        owner.docker("push", "-q", image).expect();
+
         owner.exec("touch", disk + "/bus.sock").expect();
         Path project = lab.state().resolve("shop");
         Files.writeString(Files.createDirectories(project.resolve("pages")).resolve("index.html"), "shipped");
@@ -111,7 +125,7 @@ class StandbyChecksTest {
                 volumes: {data: }
                 """.formatted(disk, image));
         manager.docker("node", "update", "--availability=pause", standby.name()).expect();
-        manager.skep("stack", "deploy", "--with-registry-auth", "--resolve-image=never", "-c", file.toString(), "shop")
+        manager.skep("stack", "deploy", "--resolve-image=never", "-c", file.toString(), "shop")
                 .expect();
         manager.docker("exec", "shop_db.1", "sh", "-c", "echo order >/data/rows")
                 .expect();

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 
 /**
  * Uploads one photo at a time to the album's HTTPS name, from outside the cluster, and records the acknowledged ones.
@@ -87,6 +88,16 @@ final class AlbumClient implements AutoCloseable {
                 () -> firstSentAfter(time).isPresent(),
                 () -> lastError);
         return firstSentAfter(time).orElseThrow();
+    }
+
+    Duration longestPauseAfter(Instant time) {
+        var _ = awaitSentAfter(Instant.now());
+        List<Instant> times = uploads.stream().map(Upload::acknowledged).toList();
+        return IntStream.range(1, times.size())
+                .filter(i -> times.get(i).isAfter(time))
+                .mapToObj(i -> Duration.between(times.get(i - 1), times.get(i)))
+                .max(Duration::compareTo)
+                .orElseThrow();
     }
 
     /** Returns the app's own account of its data. */

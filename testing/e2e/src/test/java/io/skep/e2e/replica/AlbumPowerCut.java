@@ -42,14 +42,32 @@ final class AlbumPowerCut {
         var _ = client.awaitSentAfter(Instant.now());
         stack.protect();
         awaitProtection();
+        // The line takes effect while a constraint still keeps the databases apart, which leaves only periodic copies.
+        boolean constrained =
+                round.request() == AlbumRound.Request.COMPOSE_LINE && round.layout() == AlbumRound.Layout.APART;
+        if (round.protection() == Protection.AUTO && round.tie() == Tie.FREE && !constrained) {
+            JsonView database = stack.replication("db");
+            require(
+                    database.text("Method")
+                            .equals(
+                                    AlbumCampaign.HARDWARE
+                                                    .get(round.databaseGuest() - 1)
+                                                    .hasDrbd()
+                                            ? "sync"
+                                            : "periodic"),
+                    "the method does not suit the node: " + database);
+        }
         int victim = victim();
         stack.avoid(victim);
         awaitPromise(victim);
         long startedMillis = client.contents().number("startedMillis");
+        List<String> copiedBefore = copiedFrom(victim);
         disturb();
 
-        List<String> copied = copiedFrom(victim);
+        // A pass may end while the volumes are inspected.
+        List<String> copied = round.moment() == Moment.MOVE ? copiedFrom(victim) : copiedBefore;
         JsonView preview = preview(victim);
+        Instant pulled = Instant.now();
         lab.control("poweroff", victim);
         Instant cut = Instant.now();
         log("  cut the power of " + lab.name(victim) + "; predicted: " + outcome(preview) + " " + preview.fields());
@@ -60,7 +78,8 @@ final class AlbumPowerCut {
             log("  " + loss);
             loss.requireWithin(copied, stated, cut);
         };
-        if (observe(preview, cut, startedMillis)) {
+        boolean runs = observe(preview, pulled, cut, startedMillis);
+        if (runs) {
             checkData.run();
         }
 
@@ -72,6 +91,9 @@ final class AlbumPowerCut {
                 .filter(store ->
                         !stack.replication(store).text("Periodic", "Home").isEmpty())
                 .toList();
+        require(
+                !runs || round.moment() == Moment.MOVE || away.containsAll(copied),
+                copied + " have failed over, but " + away + " are away from home");
         if (!away.isEmpty()) {
             failBack(away, victim);
             checkData.run();
@@ -99,8 +121,7 @@ final class AlbumPowerCut {
     }
 
     private static boolean isBusy(JsonView status) {
-        return status.list("Operations").stream()
-                .anyMatch(operation -> !operation.text("Kind").contains("periodic"));
+        return !status.list("Operations").isEmpty();
     }
 
     /** Without this, a preview that always says "waits" could pass. */
@@ -156,7 +177,7 @@ final class AlbumPowerCut {
             case IDLE -> 10_000;
             case PASS -> {
                 beginPass();
-                yield 1000;
+                yield 200;
             }
             case UPDATE, BAD_UPDATE -> {
                 stack.beginSafeUpdate(round.moment() == Moment.UPDATE ? "2" : "bad");
@@ -174,10 +195,12 @@ final class AlbumPowerCut {
             }
         };
         Thread.sleep(new SplittableRandom(round.seed()).nextInt(delayMillisMax));
-        log("  under way: "
-                + stack.json("status").list("Operations").stream()
-                        .map(each -> each.text("Description"))
-                        .toList());
+        if (round.moment() != Moment.PASS) {
+            log("  under way: "
+                    + stack.json("status").list("Operations").stream()
+                            .map(each -> each.text("Description"))
+                            .toList());
+        }
     }
 
     /** Returns while a video is on its way to the standby, if the uploads have one. */
@@ -186,7 +209,7 @@ final class AlbumPowerCut {
         client.uploadVideo();
         if (!round.isTiedTo(round.webGuest())) {
             Await.untilMatches(
-                    "the video is being copied", SETTLED, this::sentBytes, sent -> sent > before + (6 << 20));
+                    "the video is being copied", SETTLED, this::sentBytes, sent -> sent > before + (2 << 20));
         }
     }
 
@@ -217,26 +240,29 @@ final class AlbumPowerCut {
     }
 
     /** Requires the predicted outcome, and returns whether the app runs. */
-    private boolean observe(JsonView preview, Instant cut, long startedMillis) throws InterruptedException {
+    private boolean observe(JsonView preview, Instant pulled, Instant cut, long startedMillis)
+            throws InterruptedException {
         switch (outcome(preview)) {
             case "stays-up" -> {
-                awaitAnswer(cut, "the cut");
+                awaitAnswer(pulled, cut, "the cut");
                 // A lease that ran out would stop the app only later.
                 Thread.sleep(Duration.between(Instant.now(), cut.plus(OUTAGE)));
+                log("  TIME: the longest pause was %.1f s"
+                        .formatted(client.longestPauseAfter(cut).toMillis() / 1e3));
                 boolean restarts =
                         List.of(Moment.UPDATE, Moment.BAD_UPDATE, Moment.MOVE).contains(round.moment());
                 require(
                         restarts || client.contents().number("startedMillis") == startedMillis,
                         "the app has restarted");
             }
-            case "returns" -> awaitAnswer(cut, "the cut");
+            case "returns" -> awaitAnswer(pulled, cut, "the cut");
             case "returns-after-command" -> {
                 requireOutage(cut);
                 Instant typed = Instant.now();
                 log("  "
                         + stack.skep(preview.text("Command").substring("skep ".length()) + " -y")
                                 .expect());
-                awaitAnswer(typed, "the command");
+                awaitAnswer(typed, typed, "the command");
             }
             case "waits" -> {
                 requireOutage(cut);
@@ -252,8 +278,9 @@ final class AlbumPowerCut {
         require(client.firstSentAfter(cut).isEmpty(), "the app has returned by itself: " + client.firstSentAfter(cut));
     }
 
-    private void awaitAnswer(Instant since, String event) {
-        Upload first = client.awaitSentAfter(since);
+    /** The event has happened between the two times. */
+    private void awaitAnswer(Instant since, Instant done, String event) {
+        Upload first = client.awaitSentAfter(done);
         long startMillis = client.contents().number("startedMillis") - since.toEpochMilli();
         log("  TIME: the app answered %.1f s after %s%s"
                 .formatted(
@@ -276,7 +303,11 @@ final class AlbumPowerCut {
         AlbumLoss before = loss();
         log("  " + stack.skep("stack failback " + stack.name).expect());
         AlbumLoss after = loss();
-        require(copiedFrom(home).containsAll(away), away + " are not all at home");
+        require(
+                away.stream()
+                        .allMatch(
+                                store -> cluster.number(stack.replication(store).text("Primary")) == home),
+                away + " are not all at home");
         require(
                 AlbumLoss.STORES.stream().allMatch(store -> after.lost(store).equals(before.lost(store))),
                 "the failback has changed the data: " + before + "; then " + after);

@@ -51,7 +51,10 @@ final class AlbumStack {
 
     /** Returns what a command prints whatever its exit status, which also reports findings. */
     JsonView json(String arguments) {
-        Shell.Result result = skep(arguments + " --format json");
+        return parse(skep(arguments + " --format json"));
+    }
+
+    private static JsonView parse(Shell.Result result) {
         try {
             return JsonView.read(result.out().getBytes(StandardCharsets.UTF_8));
         } catch (IOException _) {
@@ -65,7 +68,9 @@ final class AlbumStack {
     }
 
     JsonView replication(String store) {
-        return json("volume inspect " + data(store)).at("Replication");
+        // The whole JSON would take a walk through the files.
+        return parse(
+                cluster.skep(manager, List.of("volume", "inspect", "--format", "{{json .Replication}}", data(store))));
     }
 
     /**
@@ -74,7 +79,9 @@ final class AlbumStack {
      */
     void deploy() {
         int home = round.webGuest();
-        allowDatabases(guest -> guest == round.databaseGuest());
+        // Unless they are kept from it, they start on the project's node.
+        allowDatabases(guest ->
+                guest == round.databaseGuest() || (round.databaseGuest() == home && round.tie() != Tie.CONSTRAINT));
         Shell.run(
                         AlbumCampaign.SETTLED,
                         Map.of("DOCKER_HOST", lab.dockerHost(home), "DOCKER_BUILDKIT", "0"),
@@ -90,9 +97,10 @@ final class AlbumStack {
         lab.shell(home, """
                 mkdir -p %1$s; cd %1$s; cp %2$s/compose.yaml .
                 echo '%3$s' >compose.override.yaml
-                mkdir -p /etc/devices; mknod /etc/devices/scanner c 1 3; cp -a /etc/devices/. /dev; sync
-                SKEP_BUILT=%4$s SKEP_JAVA_HOME=%5$s %4$s/bin/skep -H unix:///run/skep.sock compose up -d
-                """.formatted(directory, PROJECT, overrides("1"), UmlLab.HOME, System.getProperty("java.home")))
+                mkdir -p /etc/devices; mknod /etc/devices/%6$s c 1 3; cp -a /etc/devices/. /dev; sync
+                %5$s %4$s/bin/skep -H unix:///run/skep.sock compose up -d
+                """.formatted(
+                                directory, PROJECT, overrides("1"), UmlLab.HOME, cluster.variables(UmlLab.HOME), name))
                 .expect();
         if (round.tie() != Tie.CONSTRAINT) {
             allowDatabases(_ -> true);
@@ -111,7 +119,7 @@ final class AlbumStack {
 
     private String overrides(String version) {
         String services = "services: {web: {environment: {VERSION: \"%s\"}%s}}\n"
-                .formatted(version, round.tie() == Tie.DEVICE ? ", devices: [/dev/scanner]" : "");
+                .formatted(version, round.tie() == Tie.DEVICE ? ", devices: [/dev/" + name + "]" : "");
         return round.protection() != Protection.UNPROTECTED && round.request() == Request.COMPOSE_LINE
                 ? services + "x-skep-protect: {" + settings("%s: %s", ", ") + "}"
                 : services;
@@ -134,7 +142,7 @@ final class AlbumStack {
     void protect() {
         String options = (round.request() == Request.COMMAND ? settings("--%s %s", " ") : "")
                 + (round.protection() == Protection.CONVERTED && !round.isTiedTo(round.webGuest())
-                        ? " --convert " + data("uploads")
+                        ? " --method sync --convert " + data("uploads")
                         : "");
         if (round.protection() != Protection.UNPROTECTED && !options.isEmpty()) {
             Shell.Result result = skep("stack protect -y " + name + " " + options);
@@ -163,7 +171,7 @@ final class AlbumStack {
     }
 
     String describe() {
-        return Stream.of("status --all", "stack ps --no-trunc " + name, "volume ls", "node preview-loss")
+        return Stream.of("status --all", "stack ps " + name, "volume ls", "node preview-loss")
                 .map(this::skep)
                 .map(result -> result.out() + result.err())
                 .collect(Collectors.joining("\n"));
@@ -174,10 +182,9 @@ final class AlbumStack {
             skep("backup configure --disable").expect();
         }
         skep("stack rm --volumes --yes " + name).expect();
-        if (skep("volume inspect " + data("uploads")).status() == 0) {
-            skep("volume rm " + data("uploads")).expect();
+        String record = json("volume inspect " + data("uploads")).text("Name");
+        if (!record.isEmpty()) {
+            skep("volume rm " + record).expect();
         }
-        lab.shell(round.webGuest(), "rm /dev/scanner /etc/devices/scanner; sync")
-                .expect();
     }
 }

@@ -84,11 +84,22 @@ final class ReplicaCluster implements AutoCloseable {
 
     private void install(int guest, Path tree) {
         lab.shell(guest, """
-                echo 'echo $$ >/run/engine.pid; SKEP_BUILT=%1$s SKEP_JAVA_HOME=%2$s DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 \
+                echo 'echo $$ >/run/engine.pid; %2$s DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1 \
                 exec %1$s/bin/skepd -H unix:///run/skep.sock' >/etc/engine
                 sync
-                """.formatted(tree, System.getProperty("java.home"))).expect();
+                """.formatted(tree, variables(tree))).expect();
         startDaemon(guest);
+    }
+
+    /** Returns the assignments with which a guest runs the programs of a built source tree. */
+    String variables(Path tree) {
+        String variables = "SKEP_BUILT=" + tree + " SKEP_JAVA_HOME=" + System.getProperty("java.home");
+        // The AOT cache needs the heap limit of the build. The databases' faults include memory pressure, and keep the
+        // guest's.
+        return databases.isEmpty()
+                ? variables + " SKEP_HEAP_MEGABYTES=$(grep -oP \"Xmx\\K[0-9]+\" " + tree
+                        + "/target/dist/current/aot.flags)"
+                : variables;
     }
 
     private void awaitDaemon(int guest) {
@@ -174,7 +185,11 @@ final class ReplicaCluster implements AutoCloseable {
     }
 
     Shell.Result skep(int guest, String arguments) {
-        return SkepCli.run(SETTLED, Map.of("DOCKER_HOST", lab.dockerHost(guest)), List.of(arguments.split(" +", 0)));
+        return skep(guest, List.of(arguments.split(" +", 0)));
+    }
+
+    Shell.Result skep(int guest, List<String> arguments) {
+        return SkepCli.run(SETTLED, Map.of("DOCKER_HOST", lab.dockerHost(guest)), arguments);
     }
 
     /** Returns a pair whose state is empty if the guest does not answer. */

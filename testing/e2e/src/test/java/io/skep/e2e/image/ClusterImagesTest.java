@@ -68,8 +68,9 @@ class ClusterImagesTest {
 
             Path directory = Files.createDirectories(lab.state().resolve("context"));
             Files.writeString(directory.resolve("Dockerfile"), "FROM " + image + "\nRUN echo made here >/word\n");
-            manager.docker("build", "-t", "built", directory.toString()).expect();
-            create(manager, "built", "built");
+            manager.docker("build", "-t", "localhost/built", directory.toString())
+                    .expect();
+            create(manager, "built", "localhost/built");
             swarm.awaitRunning(manager, "built", 3);
             swarm.awaitLogs(manager, "built", "made here", "made here", "made here");
             aNodeOfAnotherPlatformBuildsForIt(swarm, manager, registry);
@@ -85,7 +86,7 @@ class ClusterImagesTest {
             String name = registry.address() + "/secret:1";
             manager.docker(config, "login", "-u", "bee", "-p", "honey", registry.address())
                     .expect();
-            manager.docker("tag", "built", name).expect();
+            manager.docker("tag", "localhost/built", name).expect();
             manager.docker(config, "push", name).expect();
             manager.docker("rmi", name).expect();
             manager.docker(config, "pull", name).expect();
@@ -105,20 +106,21 @@ class ClusterImagesTest {
     private void tagsComeFromManagersFirst(LabHost manager, String other) {
         String config = "--config=" + lab.state().resolve("login");
         LabHost worker = lab.host(2);
-        String id = manager.docker("image", "inspect", "-f", "{{.Id}}", "built").expect();
+        String id = manager.docker("image", "inspect", "-f", "{{.Id}}", "localhost/built")
+                .expect();
         worker.docker("pull", other).expect();
-        worker.docker("tag", other, "built").expect();
-        assertThat(runOnce(manager, manager, config, "built")).startsWith("Complete");
-        assertThat(runOnce(manager, lab.host(3), config, "built")).startsWith("Complete");
+        worker.docker("tag", other, "localhost/built").expect();
+        assertThat(runOnce(manager, manager, config, "localhost/built")).startsWith("Complete");
+        assertThat(runOnce(manager, lab.host(3), config, "localhost/built")).startsWith("Complete");
 
-        worker.docker("tag", id, "first").expect();
-        worker.docker("tag", id, "second").expect();
-        assertThat(runOnce(manager, manager, config, "first")).startsWith("Complete");
+        worker.docker("tag", id, "localhost/first").expect();
+        worker.docker("tag", id, "localhost/second").expect();
+        assertThat(runOnce(manager, manager, config, "localhost/first")).startsWith("Complete");
         manager.skep("access", "enable").expect();
-        assertThat(runOnce(manager, manager, config, "second")).contains("Rejected", "No such image");
+        assertThat(runOnce(manager, manager, config, "localhost/second")).contains("Rejected", "No such image");
         manager.docker("node", "update", "--label-add", "io.skep.registry=push", worker.name())
                 .expect();
-        assertThat(runOnce(manager, manager, config, "second")).startsWith("Complete");
+        assertThat(runOnce(manager, manager, config, "localhost/second")).startsWith("Complete");
     }
 
     /** Runs a task on one node that reads the file of the built image, and returns how it ended. */

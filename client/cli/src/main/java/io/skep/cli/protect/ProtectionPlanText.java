@@ -176,14 +176,10 @@ final class ProtectionPlanText {
 
     private void addRemoval() {
         lines.add("The data of stack " + plan.stack() + " stays where it is.");
+        addList("Loses its copy", data.stream().filter(item -> !item.ready()).map(Data::source));
         addList(
-                "Deletes",
-                data.stream().filter(item -> !item.ready()).map(item -> "the second copy of " + item.source()));
-        addList(
-                "Keeps",
-                data.stream()
-                        .filter(item -> item.method() != Method.NONE)
-                        .map(item -> "the second copy of " + item.source()));
+                "Keeps its copy",
+                data.stream().filter(item -> item.method() != Method.NONE).map(Data::source));
     }
 
     private static Map<String, List<Data>> grouped(List<Data> items, Function<Data, String> key) {

@@ -2,6 +2,7 @@ package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.volume.MoveDetails;
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.StackProtectionRoutes;
@@ -80,7 +81,7 @@ public final class StackFailbackCommand implements Callable<Integer> {
             new PeriodicProgress(text, daemon).printKept(volumes);
         }
         if (format.isJson()) {
-            terminal.printJson(takeover);
+            terminal.printJson(JsonEncoder.object(takeover));
         }
         return 0;
     }

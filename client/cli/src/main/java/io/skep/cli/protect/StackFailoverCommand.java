@@ -2,6 +2,7 @@ package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.StackProtectionRoutes;
 import io.skep.apitypes.volume.StackTakeover;
@@ -83,7 +84,7 @@ public final class StackFailoverCommand implements Callable<Integer> {
             follow(text, stack, takeover);
         }
         if (format.isJson()) {
-            terminal.printJson(takeover);
+            terminal.printJson(JsonEncoder.object(takeover));
         }
         return 0;
     }

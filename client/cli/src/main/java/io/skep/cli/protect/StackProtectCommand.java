@@ -4,6 +4,7 @@ import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.balance.BalanceRoutes;
+import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.volume.ProtectionDetails;
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.StackDataRoutes;
@@ -117,6 +118,8 @@ public final class StackProtectCommand implements Callable<Integer> {
             if (!yes) {
                 Confirmation.require(text, "nothing has changed");
             }
+            boolean restarts =
+                    !directories.isEmpty() || result.data().stream().anyMatch(ProtectionDetails.Data::restarts);
             result = request(stack, false);
             for (String directory : directories) {
                 text.out().println("Copying " + directory + " into a volume.");
@@ -126,11 +129,11 @@ public final class StackProtectCommand implements Callable<Integer> {
                         .withBody(new ProtectionRequest.Conversion(directory)));
             }
             if (!detach) {
-                result = await(text, result, !directories.isEmpty());
+                result = await(text, stack, restarts);
             }
         }
         if (format.isJson()) {
-            terminal.printJson(result);
+            terminal.printJson(JsonEncoder.object(result));
         }
         return 0;
     }
@@ -174,9 +177,8 @@ public final class StackProtectCommand implements Callable<Integer> {
         return List.copyOf(paths);
     }
 
-    private ProtectionDetails await(CommandContext text, ProtectionDetails begun, boolean converted)
+    private ProtectionDetails await(CommandContext text, String stack, boolean restarts)
             throws IOException, InterruptedException {
-        String stack = begun.stack();
         PollLoop.OutageLimit outage = text.outageLimit("the protection");
         StatusLines lines = new StatusLines(text);
         ProtectionDetails last = PollLoop.every(POLL_INTERVAL)
@@ -192,7 +194,7 @@ public final class StackProtectCommand implements Callable<Integer> {
                     + "\nThe cluster continues by itself when it can; see skep status.");
         }
         ResponseText.printWarnings(text, undecided(last));
-        if (converted || begun.data().stream().anyMatch(ProtectionDetails.Data::restarts)) {
+        if (restarts) {
             VolumeTasks.awaitOrWarn(
                     text,
                     target.daemon(),

@@ -5,7 +5,10 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
+import io.skep.control.model.ConvertedBinds;
+import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.MountData;
@@ -100,7 +103,9 @@ public final class DataFindings {
         for (DataUse left : DataRecords.uses(visible, source)) {
             DataUse current = left.getState() == DataUse.State.ABANDONED ? successor(visible, source, left) : null;
             Service service = current == null ? null : visible.services().get(current.getServiceId());
-            if (current != null && service != null) {
+            if (current != null
+                    && service != null
+                    && !BackupMounts.listsAsDisposable(service.getSpec().getAnnotations(), left.getTarget())) {
                 String node = DataRecords.nodeName(visible, left);
                 findings.add(new Finding(
                                 FindingCode.DATA_ABANDONED,
@@ -215,11 +220,23 @@ public final class DataFindings {
                 "no service uses its data" + (shared ? "" : " on " + names(nodes))
                         + (last == null ? "" : ", which was " + last.getTarget() + " of " + last.getService()),
                 DataRecords.isHostPath(source) || volume == null
-                        ? new Hint("to keep using it, deploy a service that mounts it", "")
+                        ? reuse(source)
                         : new Hint(
                                 "to keep it, deploy a service that mounts it, or copy it to this computer",
                                 "skep volume export " + source + " DIRECTORY"),
                 remove(source, byNode ? " --node NODE" : ""));
+    }
+
+    private Hint reuse(String source) {
+        return new Hint(
+                ConvertedBinds.all(visible).stream()
+                        .filter(volume -> MountLabels.isWithin(
+                                source, volume.getProtection().getConverted().getHostPath()))
+                        .map(volume -> "it was converted to volume " + volume.getName()
+                                + "; delete its old files when you no longer need them")
+                        .findFirst()
+                        .orElse("to keep using it, deploy a service that mounts it"),
+                "");
     }
 
     /** A stack that has left the cluster still uses its data. */

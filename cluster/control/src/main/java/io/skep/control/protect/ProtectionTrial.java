@@ -6,6 +6,7 @@ import io.skep.control.volume.BackupMountPinner;
 import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
+import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Command;
 import java.time.Instant;
@@ -25,6 +26,10 @@ public final class ProtectionTrial {
 
     public ProtectionTrial(ClusterState state, Instant now, IdSource ids) {
         this.transaction = new Transaction(state, now);
+        // Conversions wait for deployments, and the plan shows what follows.
+        state.stackUpdates().values().stream()
+                .filter(update -> !update.hasFinishedAt())
+                .forEach(update -> transaction.remove(Kind.STACK_UPDATE, update.getId()));
         this.now = now;
         this.ids = ids;
         this.loops = List.of(

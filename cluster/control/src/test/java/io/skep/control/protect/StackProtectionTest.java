@@ -337,6 +337,32 @@ final class StackProtectionTest {
     }
 
     @Test
+    void thePlanShowsWhatFollowsARunningDeployment() {
+        nodes.deploy("db", "pinned", "data");
+        ServiceSpec.Builder next = nodes.service("db").getSpec().toBuilder();
+        next.getTaskBuilder().setForceUpdate(1);
+        Command.Builder deploy = Command.newBuilder();
+        deploy.getChangeStackUpdateBuilder()
+                .setStack("shop")
+                .getStartBuilder()
+                .setPlain(true)
+                .addServices(next)
+                .getTimeoutBuilder()
+                .setSeconds(300);
+        nodes.run(deploy);
+
+        ClusterState plan = new ProtectionTrial(cluster.state(), cluster.world.now(), ControlFixtures.ids(2))
+                .run(enabling(Method.SYNC).build());
+        protect(Method.SYNC);
+
+        assertThat(Objects.requireNonNull(plan.volumes().get("data"))
+                        .getReplication()
+                        .getWanted())
+                .isTrue();
+        assertThat(volume("data").hasReplication()).isFalse();
+    }
+
+    @Test
     void aDependencyInAnotherStackIsCovered() {
         for (String name : List.of("needed", "unrelated")) {
             ServiceSpec.Builder spec = spec(name, Mount.Type.VOLUME, name);

@@ -10,6 +10,7 @@ import io.skep.apitypes.volume.ImportedVolume;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
+import io.skep.control.model.StackUpdates;
 import io.skep.control.protect.PathConversion;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
@@ -20,6 +21,7 @@ import io.skep.wire.ChangeStackProtection;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -31,6 +33,7 @@ final class DirectoryConverter {
     private DirectoryConverter() {}
 
     static void run(ClusterAccess cluster, String stack, String hostPath) throws InterruptedException {
+        awaitDeployment(cluster, stack);
         ClusterState state = cluster.read();
         PathConversion conversion = PathConversion.of(state, stack, hostPath);
         String volume = conversion.volume();
@@ -40,9 +43,7 @@ final class DirectoryConverter {
         try (LeasedActivity lease = ActivityTurns.take(
                 cluster, Activity.ofStack(ActivityKind.IMPORT, stack, data).stoppingTasks(true), node.getId())) {
             var _ = pass(cluster, lease, node, conversion, false);
-            if (Requester.current().isGone()) {
-                throw new ApiException(503, "the conversion was withdrawn, because its client disconnected; repeat it");
-            }
+            requireClient();
             lease.stopTasks();
             ImportedVolume.Receipt receipt = pass(cluster, lease, node, conversion, true);
             var _ = NodeRequests.send(
@@ -59,6 +60,22 @@ final class DirectoryConverter {
                     409,
                     "failed to convert " + hostPath + ", which stays in use: node " + DisplayFormat.name(node) + ": "
                             + e.getMessage());
+        }
+    }
+
+    private static void awaitDeployment(ClusterAccess cluster, String stack) throws InterruptedException {
+        if (StackUpdates.isActive(cluster.read(), stack)) {
+            Requester.current().reportWait("the deployment of " + StackUpdates.title(stack));
+        }
+        while (StackUpdates.isActive(cluster.read(), stack)) {
+            requireClient();
+            var _ = cluster.awaitLocalState(state -> !StackUpdates.isActive(state, stack), Duration.ofSeconds(1));
+        }
+    }
+
+    private static void requireClient() {
+        if (Requester.current().isGone()) {
+            throw new ApiException(503, "the conversion was withdrawn, because its client disconnected; repeat it");
         }
     }
 

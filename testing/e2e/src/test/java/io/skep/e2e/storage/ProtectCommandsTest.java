@@ -111,6 +111,7 @@ class ProtectCommandsTest {
         inProject("compose up -d");
         assertData(home);
         assertThat(shell(home, "ls shop/db")).isEqualTo("PG_VERSION");
+        assertThat(manager.skep("status", "--all").expect()).contains("it was converted to volume");
         assertThat(manager.skep("volume", "ls").expect()).doesNotContain("periodic");
     }
 

@@ -93,7 +93,7 @@ public record MethodChoice(Method method, String reason) {
         Node available = capable.stream().filter(Nodes::isAvailable).findFirst().orElse(null);
         if (standbys.isEmpty() && available != null) {
             // The app cannot follow, but its data can.
-            return periodic(String.valueOf(exclusion(state, volume, available)));
+            return periodic(exclusion(state, volume, available) + "; once that has changed, use --method sync");
         } else if (standbys.isEmpty()) {
             return open("no node can be its standby: "
                     + (capable.isEmpty()

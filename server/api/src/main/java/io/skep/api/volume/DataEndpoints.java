@@ -16,6 +16,7 @@ import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.ConvertedBinds;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -27,6 +28,7 @@ import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * {@code /skep/data}: the volumes and host paths that the mounts of stacks have used. It also releases and forgets host
@@ -135,7 +137,23 @@ final class DataEndpoints {
                 clusterProvider.cluster(),
                 Activity.of(ActivityKind.REMOVAL, path),
                 Command.newBuilder().setUpdateVolume(change));
+        if (query.node().isEmpty()) {
+            endCopies(state, path);
+        }
         return new RemovedData(List.of("the host path " + path + " was kept; Skep deletes no source of a bind mount"));
+    }
+
+    /** Ends the periodic copies of an unused path, unless its node is down and they may be all that is left. */
+    private void endCopies(ClusterState state, String path) throws InterruptedException {
+        Set<String> used = VolumeRecords.serviceNames(state).keySet();
+        for (VolumeRecord volume : state.volumes().values()) {
+            if (volume.getHostPath().equals(path)
+                    && volume.hasPeriodicWish()
+                    && !used.contains(volume.getName())
+                    && Replicas.isReady(state, volume.getNodeId())) {
+                var _ = VolumeRemoval.run(clusterProvider, volume.getName(), new RemovedData.VolumeQuery("", false));
+            }
+        }
     }
 
     private static String hostPath(String path) {

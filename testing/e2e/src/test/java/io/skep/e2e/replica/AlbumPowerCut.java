@@ -40,6 +40,7 @@ final class AlbumPowerCut {
 
     void run() throws IOException, InterruptedException {
         var _ = client.awaitSentAfter(Instant.now());
+        awaitIdle();
         stack.protect();
         awaitProtection();
         // The line takes effect while a constraint still keeps the databases apart, which leaves only periodic copies.
@@ -102,12 +103,16 @@ final class AlbumPowerCut {
         cluster.requireNoSplitBrain();
     }
 
-    private void awaitProtection() {
+    private void awaitIdle() {
         Await.untilMatches(
                 "all operations have ended",
                 SETTLED,
                 () -> stack.json("status"),
                 status -> status.has("Apps") && !isBusy(status));
+    }
+
+    private void awaitProtection() {
+        awaitIdle();
         List<String> expected = round.protection() == Protection.UNPROTECTED || round.tie() != Tie.FREE
                 ? List.of("one-copy", "backup-only", "waits")
                 : List.of(round.protection() == Protection.CONVERTED ? "survives" : "survives-with-loss");

@@ -421,6 +421,7 @@ final class ActivityOwner {
                 .setNodeId(nodeId);
         if (cluster.submit(command) != null && !nodeId.equals(volume.getNodeId())) {
             cluster.volumes.delete(nodeId, volume.getName());
+cluster.periodic.onCopyRemoval(nodeId, volume);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.skep.simulation.cluster;
 
+import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.replica.PeriodicStatus;
@@ -21,7 +22,6 @@ final class ProtectionOwner {
     private final ActivityCluster cluster;
     private final Random random;
     private final ProtectionSettings.Method method;
-    private boolean enabled;
 
     ProtectionOwner(ActivityCluster cluster, ProtectionSettings.Method method, Random random) {
         this.cluster = cluster;
@@ -46,7 +46,7 @@ final class ProtectionOwner {
     }
 
     void tidyUp() {
-        if (!enabled) {
+        if (!isProtected()) {
             protect();
         }
     }
@@ -65,7 +65,7 @@ final class ProtectionOwner {
         if (random.nextInt(4) == 0) {
             settings.setStandby(SpecGenerator.pickOne(ActivityCluster.NODES, random));
         }
-        enabled |= !cluster.hasDamagedPrimary() && cluster.submit(command) != null;
+        submitIfSafe(command);
     }
 
     private void unprotect() {
@@ -73,7 +73,17 @@ final class ProtectionOwner {
         copied().forEach(volume -> cluster.activities.excuse(volume.getMove().getId()));
         Command.Builder command = Command.newBuilder();
         command.getChangeStackProtectionBuilder().setStack(ActivityStack.NAME).setDisable(true);
-        enabled &= cluster.hasDamagedPrimary() || cluster.submit(command) == null;
+        submitIfSafe(command);
+    }
+
+    private void submitIfSafe(Command.Builder command) {
+        if (!cluster.hasDamagedPrimary()) {
+            cluster.submit(command);
+        }
+    }
+
+    private boolean isProtected() {
+        return ProtectedMounts.isProtected(cluster.state(), ActivityStack.NAME);
     }
 
     /** Fails over all copied data of a node. It says that the node is off only if that is true. */
@@ -105,7 +115,7 @@ final class ProtectionOwner {
     @Nullable
     String unsettled(ActivityStack stack) {
         ClusterState state = cluster.state();
-        if (!enabled) {
+        if (!isProtected()) {
             return "the stack cannot be protected";
         }
         for (VolumeRecord volume : stack.services().stream()

@@ -421,7 +421,7 @@ final class ActivityOwner {
                 .setNodeId(nodeId);
         if (cluster.submit(command) != null && !nodeId.equals(volume.getNodeId())) {
             cluster.volumes.delete(nodeId, volume.getName());
-cluster.periodic.onCopyRemoval(nodeId, volume);
+            cluster.periodic.onCopyRemoval(nodeId, volume);
         }
     }
 }

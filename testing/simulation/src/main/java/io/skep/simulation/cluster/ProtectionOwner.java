@@ -1,7 +1,7 @@
 package io.skep.simulation.cluster;
 
-import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.PeriodicCopies;
+import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.replica.PeriodicStatus;
 import io.skep.simulation.workload.SpecGenerator;

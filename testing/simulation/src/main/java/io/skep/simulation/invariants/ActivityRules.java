@@ -6,6 +6,8 @@ import io.skep.control.activity.ActivityKind;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
+import io.skep.store.Event;
+import io.skep.wire.ActivityLease;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeJob;
@@ -84,12 +86,17 @@ public final class ActivityRules {
 
     /** A request that has only waited may be refused at the moment when another operation gets its data. */
     private void excuseRefusals(Commit commit, Activity begun) {
-        for (Activity queued : new Activities(commit.before()).all()) {
-            if (queued.waiting()
-                    && commit.before().activityLeases().get(queued.id()) != null
-                    && commit.after().activityLeases().get(queued.id()) == null
-                    && shareData(commit.after(), begun, queued)) {
-                excuse(queued.id());
+        // It may have been queued in this very commit.
+        for (Event<?> event : commit.events()) {
+            if (event.before() instanceof ActivityLease queued
+                    && event.after() == null
+                    && queued.getPhase() == ActivityLease.Phase.WAITING
+                    && shareData(
+                            commit.after(),
+                            begun,
+                            Activity.ofStack(
+                                    ActivityKind.valueOf(queued.getKind()), queued.getStack(), queued.getDataList()))) {
+                excuse(queued.getId());
             }
         }
     }

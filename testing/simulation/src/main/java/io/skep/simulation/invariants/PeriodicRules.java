@@ -200,7 +200,8 @@ public final class PeriodicRules {
 
     /** The owner has given up a node's old data. A host path stays in place nevertheless. */
     public void onCopyRemoval(String nodeId, VolumeRecord volume) {
-        newer.removeIf(files -> files.nodeId.equals(nodeId) && files.volume.getName().equals(volume.getName()));
+        newer.removeIf(
+                files -> files.nodeId.equals(nodeId) && files.volume.getName().equals(volume.getName()));
     }
 
     /** Describes newer files that no record names, or returns null. */

@@ -51,7 +51,8 @@ class ActivitySimulationTest {
 
     @Test
     void protectedStacksKeepTheInvariantsAndReachTheirSituations() {
-        for (int seed = 0; seed < SEEDS; seed++) {
+        // Seed 9 turns the protection off during a failback, and in seed 93 only a part of a set is away from home.
+        for (int seed : List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 17, 22, 35, 75, 93, 143)) {
             ActivitySimulation.ofProtectedStack(verdict, trace, ActivitySimulation.random(seed))
                     .run();
             assertThat(verdict.first())

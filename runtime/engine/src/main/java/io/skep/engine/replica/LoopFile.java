@@ -9,8 +9,6 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A file as a block device. */
@@ -70,12 +68,18 @@ record LoopFile(Path file) {
             return device;
         }
         detach();
-        // Without direct I/O, the data would be cached twice. The kernel ignores the option where it cannot follow it.
-        List<String> arguments = new ArrayList<>(List.of("--find", "--show", "--direct-io=on", file.toString()));
-        if (sectorBytes != 0) {
-            arguments.addFirst("--sector-size=" + sectorBytes);
+        // Without direct I/O, the data would be cached twice.
+        if (sectorBytes == 0) {
+            return Programs.run("losetup", "--find", "--show", "--direct-io=on", file.toString());
         }
-        return Programs.run("losetup", arguments.toArray(String[]::new));
+        device = Programs.run("losetup", "--find", "--show", "--sector-size=" + sectorBytes, file.toString());
+        try {
+            // In one step, losetup would open the file with O_DIRECT even if the kernel refuses, and small writes fail.
+            var _ = Programs.run("losetup", "--direct-io=on", device);
+        } catch (IOException _) {
+            // The host's disk has larger sectors, or its file system has no direct I/O.
+        }
+        return device;
     }
 
     static boolean usesDirectIo(String device) {

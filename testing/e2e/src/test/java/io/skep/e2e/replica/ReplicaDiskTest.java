@@ -71,10 +71,13 @@ final class ReplicaDiskTest {
             run(lab, 2, "cd .mount; md5sum -c sum");
 
             first.run("extend");
-            second.run("extend", "grow");
-            Await.untilSucceeds(() -> lab.shell(
-                    2,
-                    "[ $(stat -fc %b /var/lib/replicas/v/.mount) -gt 45000000 ] && grep noinit_itable /proc/mounts"));
+            second.run("extend");
+            Await.untilSucceeds(() -> {
+                second.run("grow");
+                return lab.shell(
+                        2,
+                        "[ $(stat -fc %b /var/lib/replicas/v/.mount) -gt 45000000 ] && grep noinit_itable /proc/mounts");
+            });
             assertThat(mebibytes(lab, 1)).isLessThan(256);
 
             run(lab, 2, "echo test >/sys/fs/ext4/drbd3/trigger_fs_error; sync");
@@ -184,6 +187,8 @@ final class ReplicaDiskTest {
         for (DrbdNode node : List.of(primary, standby)) {
             node.run("tend");
             assertThat(mebibytes(lab, node.number)).isLessThan(160);
+            assertThat(run(lab, node.number, "losetup -nO DIO -j data.img").strip())
+                    .isEqualTo("1");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import io.skep.common.EngineException;
 import io.skep.common.MountLabels;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
@@ -11,6 +12,7 @@ import io.skep.wire.SourceRecords.Source;
 import io.skep.wire.VolumeClaim;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -62,6 +64,25 @@ final class LeasedWriters {
 
     boolean hasExpired(Container container) {
         return WriterFreezer.hasExpired(execRoot, container.id());
+    }
+
+    /** Ends a container without letting it run again. */
+    void kill(Container container) throws InterruptedException {
+        LOG.warn(
+                "periodic copy: killing a task that may no longer write: container.name={}",
+                VolumeUsers.name(container.record()));
+        try {
+            freezer.killIfFrozen(container.id(), container.record().getState().getPid());
+        } catch (IOException e) {
+            LOG.debug("periodic copy: failed to thaw a container, which may have exited: {}", e.toString());
+        }
+        try {
+            container.stop("KILL", Duration.ZERO);
+        } catch (EngineException e) {
+            if (VolumeUsers.isRunning(container.record())) {
+                throw e;
+            }
+        }
     }
 
     /** Makes exactly the writers of some data depend on its leases, and returns them. */

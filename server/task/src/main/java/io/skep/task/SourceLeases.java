@@ -6,10 +6,8 @@ import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.EngineException;
 import io.skep.common.ReplicaPorts;
 import io.skep.engine.container.Container;
-import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.volume.WriterFence;
 import io.skep.linux.AtomicFiles;
 import io.skep.wire.PeriodicOrder;
@@ -334,22 +332,9 @@ final class SourceLeases implements AutoCloseable {
     /** Ends the tasks that still write to data which another node has taken over, and the need for its lease. */
     void killWriters(VolumeClaim claim) throws IOException, InterruptedException {
         for (Container container : writers.of(claim)) {
-            kill(container);
+            writers.kill(container);
         }
         release(List.of(claim));
-    }
-
-    private static void kill(Container container) throws InterruptedException {
-        LOG.warn(
-                "periodic copy: killing a task that may no longer write: container.name={}",
-                VolumeUsers.name(container.record()));
-        try {
-            container.stop("KILL", Duration.ZERO);
-        } catch (EngineException e) {
-            if (VolumeUsers.isRunning(container.record())) {
-                throw e;
-            }
-        }
     }
 
     private synchronized void release(List<VolumeClaim> claims) throws IOException {
@@ -411,7 +396,7 @@ final class SourceLeases implements AutoCloseable {
                 LOG.debug("periodic copy: failed to renew the leases: {}", e.getMessage());
             }
             if (writers.hasExpired(container)) {
-                kill(container);
+                writers.kill(container);
             }
         }
     }

@@ -118,6 +118,20 @@ public final class WriterFreezer {
         return Files.exists(directory.resolve("frozen").resolve(containerId));
     }
 
+    /** Kills a container that the watchdog has frozen with cgroup v1, where SIGKILL takes effect only after a thaw. */
+    public void killIfFrozen(String containerId, int firstPid) throws IOException {
+        Path control = Path.of(firstWord(directory.resolve("frozen").resolve(containerId)));
+        if (!control.endsWith("freezer.state")) {
+            return;
+        }
+        for (String pid : Files.readAllLines(control.resolveSibling("cgroup.procs"))) {
+            ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroyForcibly);
+        }
+        // It may be in a cgroup further down, and takes all other processes with it.
+        ProcessHandle.of(firstPid).filter(_ -> firstPid > 0).ifPresent(ProcessHandle::destroyForcibly);
+        Files.writeString(control, "THAWED");
+    }
+
     private List<Path> list(String name) throws IOException {
         if (!Files.isDirectory(directory.resolve(name))) {
             return List.of();

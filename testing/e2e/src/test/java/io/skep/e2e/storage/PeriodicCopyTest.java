@@ -3,7 +3,6 @@ package io.skep.e2e.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.EngineKind;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -20,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Protects an app with periodic copies, and takes its node away. It appends each row to a volume and then to a
- * directory of its project, so a copy that is not of one moment shows. Each worker has its own {@link #projects}.
+ * directory of its project, so a copy that is not of one moment shows. Each host has its own {@link #projects}.
  */
 @Tag("privileged")
 class PeriodicCopyTest {
@@ -59,16 +58,13 @@ class PeriodicCopyTest {
         Path image = lab.state().resolve("image.tar");
         lab.hosts("image", image.toString(), "localhost/bb:1");
         lab.hosts().parallelStream().forEach(host -> {
-            if (host.equals(manager)) {
-                host.start(EngineKind.SKEP);
-            } else {
-                boot(host);
-                host.load(image);
-            }
+            boot(host);
+            host.load(image);
         });
         swarm.init(manager);
         List.of(home, standby).forEach(host -> swarm.join(host, "worker"));
         swarm.assertAllReady(manager);
+        manager.docker("node", "update", "--availability=drain", manager.name()).expect();
         shell(standby, "mkfs.ext4 -q %1$s.img 1G; mount -o loop %1$s.img %1$s".formatted(usb));
         Path file = Files.writeString(lab.state().resolve("compose.yaml"), PROJECT);
         shell(
@@ -89,13 +85,14 @@ class PeriodicCopyTest {
         copyNow().expect();
         inTask(home, "echo late >/photos/third; sync /photos/third /photos");
 
-        lab.losePower(List.of(home));
+        cutPower();
         awaitApp(standby);
         assertThat(inTask(standby, "cat /settings /photos/first /photos/second; test ! -e /photos/third"))
                 .isEqualTo("dark\nbeach\ncopied");
         assertThat(shell(standby, "realpath album/photos")).startsWith(usb.toString());
 
         home.powerOn();
+        home.reconnect();
         boot(home);
         Await.untilPrints(() -> manager.skep("volume", "inspect", projects + "/album/photos"), "third");
         composeUp("--force-recreate");
@@ -123,6 +120,7 @@ class PeriodicCopyTest {
 
         protect();
         standby.kill();
+        awaitDown(standby);
         awaitApp(home);
         rows = rows(standby);
         standby.restart();
@@ -140,6 +138,7 @@ class PeriodicCopyTest {
         copyNow().expect();
         home.stop();
         awaitWritesBeyondALease();
+        awaitDown(home);
 
         assertThat(manager.skep("stack", "failover", "album", "-y").expectFailure())
                 .contains("--node-is-off");
@@ -178,8 +177,7 @@ class PeriodicCopyTest {
                 () -> !shell(standby, "find " + usb + " -path '*/staged/*' -size +1M")
                         .isEmpty(),
                 standby::diagnostics);
-        lab.losePower(List.of(home));
-        Await.untilContains(() -> swarm.node(manager, home), "Down");
+        cutPower();
         manager.skep("stack", "failover", "album", "-y").expect();
 
         awaitApp(standby);
@@ -192,6 +190,17 @@ class PeriodicCopyTest {
                 "mkdir -p %1$s; mount --bind %1$s $PWD"
                         .formatted(host.directory().resolve("data/projects")));
         host.startWithContainers(List.of("env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1"));
+    }
+
+    /** A host without power is silent. Closed connections would look like a restart of its daemon. */
+    private void cutPower() {
+        home.disconnect();
+        lab.losePower(List.of(home));
+        awaitDown(home);
+    }
+
+    private void awaitDown(LabHost host) {
+        Await.untilContains(() -> swarm.node(manager, host), "Down");
     }
 
     private void composeUp(String options) {

@@ -94,9 +94,10 @@ final class VolumeRepairCommand implements Callable<Integer> {
         String command = "skep volume repair " + name + " --from ";
         return (repair.differingFiles().isEmpty()
                         ? ""
-                        : "\nCheck these files on " + primary + ": "
+                        : "; check these files on " + primary + ": "
                                 + printable(String.join(", ", repair.differingFiles())))
-                + "\nTo keep the owner's copy: " + command + primary
-                + "\nTo keep the standby's: skep volume move " + name + " --to " + standby + " && " + command + standby;
+                + "; to keep the owner's copy, run \"" + command + primary
+                + "\"; to keep the standby's, run \"skep volume move " + name + " --to " + standby + " && " + command
+                + standby + "\"";
     }
 }

@@ -321,11 +321,7 @@ public final class ReplicaController {
         }
         answerSeedRequest(status, peer);
         healer.follow(pair);
-        ReplicaHealth seen = device.tend();
-        health = seen.toBuilder()
-                .setDamaged(status.mounted() ? seen.getDamaged() : health.getDamaged())
-                .setGrowthError(growError)
-                .build();
+        observeHealth(status);
         boolean inSync = isInSync(status, peer);
         if (healer.step(order, health, inSync, status.mounted()) && inSync && send(Event.ALONE, 0)) {
             // The next connection copies the marked blocks.
@@ -335,12 +331,22 @@ public final class ReplicaController {
         }
         ReplicaRepair outcome = healer.outcome();
         if (outcome != null) {
+            // The step may have found the files to which the outcome refers.
+            observeHealth(device.status());
             if (outcome.getPhase() == ReplicaRepair.Phase.SUCCEEDED) {
                 mountError = "";
                 health = health.toBuilder().clearDamaged().build();
             }
             var _ = leader.accepts(newReport().setRepair(outcome).build(), error);
         }
+    }
+
+    private void observeHealth(Status status) throws IOException {
+        ReplicaHealth seen = device.tend();
+        health = seen.toBuilder()
+                .setDamaged(status.mounted() ? seen.getDamaged() : health.getDamaged())
+                .setGrowthError(growError)
+                .build();
     }
 
     /** A sync with a former standby would clear bits on which the answer relies. */

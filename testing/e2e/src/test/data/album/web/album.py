@@ -63,10 +63,11 @@ def store(photo):
 
 
 def describe():
+    """Reads the stores against the order of the writes, which continue meanwhile."""
     return {
-        "uploads": [int(file.stem) for file in UPLOADS.glob("*.jpg") if file.read_bytes() == content(int(file.stem))],
-        "db": query("SELECT id FROM photos"),
         "queue": [int(photo) for photo in queue.smembers("photos")],
+        "db": query("SELECT id FROM photos"),
+        "uploads": [int(file.stem) for file in UPLOADS.glob("*.jpg") if file.read_bytes() == content(int(file.stem))],
         "damage": query("SELECT msg FROM verify_heapam('photos') UNION SELECT bt_index_check('photos_pkey', true)::text EXCEPT SELECT ''"),
         "pending": list(pending),
         "startedMillis": int(1000 * max(STARTED, *query("SELECT date_part('epoch', pg_postmaster_start_time())"))),

@@ -107,8 +107,9 @@ public final class ControlLoop {
             long slotsMax,
             Predicate<ShutdownRecord> bootedSince) {
         NodeLiveness liveness = new NodeLiveness(state, now);
-        this.loops = new LoopPhases(state, now, ids, liveness, slotsMax).allLoops(bootedSince);
-        this.handler = withSurveys(new CommandHandler(ids, liveness, members), loops);
+        LoopPhases phases = new LoopPhases(state, now, ids, liveness, slotsMax);
+        this.loops = phases.allLoops(bootedSince);
+        this.handler = withSurveys(phases.commands(members), loops);
     }
 
     /** Returns a handler that passes the volume survey of each accepted command on to the loops. */

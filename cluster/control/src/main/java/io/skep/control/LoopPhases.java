@@ -20,6 +20,7 @@ import io.skep.control.follow.DeploymentRetries;
 import io.skep.control.follow.WaitingDeployments;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
+import io.skep.control.model.NodeVersions;
 import io.skep.control.oneoff.OneOffSupervisor;
 import io.skep.control.orchestrator.GlobalOrchestrator;
 import io.skep.control.orchestrator.JobOrchestrator;
@@ -58,10 +59,12 @@ import io.skep.control.volume.replica.ReplicaSupervisor;
 import io.skep.control.volume.replica.SupervisedConversion;
 import io.skep.control.volume.replica.SupervisedRepair;
 import io.skep.store.ClusterState;
+import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -80,6 +83,7 @@ final class LoopPhases {
     private final BindLocator binds;
     private final DataRecorder data;
     private final VolumePinner pinner;
+    private final NodeVersions nodeVersions = new NodeVersions();
 
     LoopPhases(ClusterState state, Instant now, IdSource ids, NodeLiveness liveness, long slotsMax) {
         this.state = state;
@@ -93,6 +97,11 @@ final class LoopPhases {
         this.binds = new BindLocator(state, new TaskReplacer(slots), DataPlacement::isMisplaced);
         this.data = new DataRecorder(state);
         this.pinner = new VolumePinner(state, ids);
+    }
+
+    /** Returns the handler for the commands that run beside these loops. */
+    CommandHandler commands(Supplier<List<Member>> members) {
+        return new CommandHandler(ids, liveness, nodeVersions, members);
     }
 
     List<Loop> allLoops(Predicate<ShutdownRecord> bootedSince) {
@@ -127,7 +136,7 @@ final class LoopPhases {
 
     /** Comes first, because it changes services as a command does. */
     private List<Loop> safeUpdates() {
-        CommandHandler commands = new CommandHandler(ids, liveness, List::of);
+        CommandHandler commands = commands(List::of);
         return List.of(
                 new StackUpdateSupervisor(state, now, ids, slots, liveness, commands::handleForUpdate, survey -> {
                     binds.surveyed(survey);
@@ -223,7 +232,7 @@ final class LoopPhases {
         return List.of(
                 new OldVersionReaper(state),
                 new TaskReaper(state, slots, restarts),
-                new StandbyPlanner(state),
+                new StandbyPlanner(state, nodeVersions),
                 new WaitingDeployments(),
                 new DeploymentRetries(state));
     }

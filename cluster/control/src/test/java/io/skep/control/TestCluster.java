@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.label.ShutdownRecord;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.cluster.NodeLiveness;
-import io.skep.control.command.CommandHandler;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
@@ -66,8 +65,9 @@ public final class TestCluster {
 
     private ControlLoop newLeader() {
         NodeLiveness liveness = new NodeLiveness(world.state(), world.now());
-        List<Loop> loops = new LoopPhases(world.state(), world.now(), ids, liveness, Long.MAX_VALUE).taskLoops();
-        return new ControlLoop(ControlLoop.withSurveys(new CommandHandler(ids, liveness, List::of), loops), loops);
+        LoopPhases phases = new LoopPhases(world.state(), world.now(), ids, liveness, Long.MAX_VALUE);
+        List<Loop> loops = phases.taskLoops();
+        return new ControlLoop(ControlLoop.withSurveys(phases.commands(List::of), loops), loops);
     }
 
     /** Replaces the leader with one that is rebuilt from the state alone. */

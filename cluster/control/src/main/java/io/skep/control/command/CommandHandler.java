@@ -8,6 +8,7 @@ import io.skep.control.image.ImageWatches;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.NodeVersions;
 import io.skep.control.model.ObjectLabels;
 import io.skep.control.oneoff.OneOffCommands;
 import io.skep.control.protect.ProtectionCommands;
@@ -56,11 +57,17 @@ public final class CommandHandler {
     private final DirectChanges directChanges;
     private final TaskStatusCommands reports = new TaskStatusCommands();
 
+    /** Creates a handler that shares no node versions with a leader's loops. */
     public CommandHandler(IdSource ids, NodeLiveness liveness, Supplier<List<Member>> members) {
+        this(ids, liveness, new NodeVersions(), members);
+    }
+
+    public CommandHandler(
+            IdSource ids, NodeLiveness liveness, NodeVersions nodeVersions, Supplier<List<Member>> members) {
         this.liveness = liveness;
         this.members = members;
         services = new ServiceCommands(ids);
-        nodes = new NodeCommands(liveness, members);
+        nodes = new NodeCommands(liveness, nodeVersions, members);
         networks = new NetworkCommands(ids);
         cluster = new ClusterCommands(ids, networks);
         data = new SecretConfigCommands(ids);

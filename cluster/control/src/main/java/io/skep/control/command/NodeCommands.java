@@ -8,6 +8,7 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.NodeVersions;
 import io.skep.control.model.Nodes;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.volume.VolumeRecords;
@@ -27,25 +28,17 @@ import io.skep.wire.RegisterNode;
 import io.skep.wire.RemoveNodeRequest;
 import io.skep.wire.UpdateNodeRequest;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
 
 /** Handles the commands that register, update, promote, demote and remove nodes. */
 final class NodeCommands {
     private final NodeLiveness liveness;
     private final Supplier<List<Member>> members;
+    private final NodeVersions versions;
 
-    /**
-     * By node ID, its latest versions that differ only in its background checks. A client that has read one of them may
-     * still update the node, because the docker CLI does not retry.
-     */
-    private final Map<String, VersionRange> equivalentVersions = new HashMap<>();
-
-    private record VersionRange(long first, long last) {}
-
-    NodeCommands(NodeLiveness liveness, Supplier<List<Member>> members) {
+    NodeCommands(NodeLiveness liveness, NodeVersions versions, Supplier<List<Member>> members) {
+        this.versions = versions;
         this.liveness = liveness;
         this.members = members;
     }
@@ -75,17 +68,7 @@ final class NodeCommands {
         liveness.registered(after, command.getManagerId(), now);
         NewerCopies.report(transaction, now, after, command.getVolumeMarksList());
         ProxyCommands.followLanDomain(transaction, after);
-        if (Nodes.differInChecksOnly(node, after)) {
-            equivalentVersions.put(
-                    node.getId(), new VersionRange(oldestEquivalentVersion(node), transaction.version()));
-        }
-        return CommandResults.of(after.equals(node) ? node : transaction.put(Kind.NODE, after));
-    }
-
-    private long oldestEquivalentVersion(Node node) {
-        long version = node.getMeta().getVersion().getIndex();
-        VersionRange range = equivalentVersions.get(node.getId());
-        return range != null && range.last() == version ? range.first() : version;
+        return CommandResults.of(versions.put(transaction, node, after));
     }
 
     CommandResult update(Transaction transaction, UpdateNodeRequest request) {
@@ -122,12 +105,10 @@ final class NodeCommands {
         if (demoted) {
             requireQuorumWithout(state, node);
         }
-        long given = request.getNodeVersion().getIndex();
-        if (given < oldestEquivalentVersion(node)
-                || given > node.getMeta().getVersion().getIndex()) {
+        if (!versions.isEquivalent(node, request.getNodeVersion().getIndex())) {
             Lookups.requireVersion(Kind.NODE, node, true, request.getNodeVersion());
         }
-        equivalentVersions.remove(node.getId());
+        versions.forget(node.getId());
         Node.Builder updated = node.toBuilder()
                 .setSpec(wanted.toBuilder().setMembership(node.getSpec().getMembership()));
         // A demoted manager stays one until it has left the quorum.
@@ -198,7 +179,7 @@ final class NodeCommands {
                             + "; move, restore or release them first (see \"skep volume ls\"), or use --force");
         }
         NodeRemoval.remove(transaction, now, node);
-        equivalentVersions.remove(id);
+        versions.forget(id);
         return CommandResults.ofId(id);
     }
 }

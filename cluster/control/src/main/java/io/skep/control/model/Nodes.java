@@ -52,14 +52,15 @@ public final class Nodes {
                 || !before.getDescription().equals(after.getDescription());
     }
 
-    /** Returns whether two versions of a node differ, but only in the results of its background checks. */
+    /** Returns whether two versions of a node differ, but only in its background checks and their results. */
     public static boolean differInChecksOnly(Node before, Node after) {
-        return !before.getDescription().equals(after.getDescription())
+        return (!before.getDescription().equals(after.getDescription())
+                        || !before.getStandbyDutiesList().equals(after.getStandbyDutiesList()))
                 && withoutChecks(before).equals(withoutChecks(after));
     }
 
     private static Node withoutChecks(Node node) {
-        Node.Builder rest = node.toBuilder().clearMeta();
+        Node.Builder rest = node.toBuilder().clearMeta().clearStandbyDuties();
         rest.getDescriptionBuilder().clearHeldImages().clearReplication().clearStandbyChecks();
         return rest.build();
     }

@@ -58,7 +58,7 @@ public final class NodeFit {
         return null;
     }
 
-    /** Returns why a {@link PlacementRule} keeps a task off a node, however much room that has, or null. */
+    /** Returns why a {@link PlacementRule} keeps a task off a node, whatever its free resources, or null. */
     public static @Nullable String ruleRejection(ClusterState state, Task task, Node node) {
         for (PlacementRule rule : PlacementRule.IN_ORDER) {
             String rejection = rule.moveRejection(state, task, node);

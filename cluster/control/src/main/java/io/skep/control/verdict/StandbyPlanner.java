@@ -2,6 +2,7 @@ package io.skep.control.verdict;
 
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.Loop;
+import io.skep.control.model.NodeVersions;
 import io.skep.control.model.Nodes;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.store.ClusterState;
@@ -32,13 +33,15 @@ import org.jspecify.annotations.Nullable;
 public final class StandbyPlanner implements Loop {
     private static final Duration DELAY = Duration.ofSeconds(1);
 
+    private final NodeVersions versions;
     private final Set<String> reportingNodes = new TreeSet<>();
     private Set<String> plannedServices = Set.of();
     private boolean inUse;
     private boolean stale;
     private @Nullable Instant wake;
 
-    public StandbyPlanner(ClusterState state) {
+    public StandbyPlanner(ClusterState state, NodeVersions versions) {
+        this.versions = versions;
         stale = isWanted(state) || state.nodes().values().stream().anyMatch(node -> node.getStandbyDutiesCount() > 0);
     }
 
@@ -107,8 +110,9 @@ public final class StandbyPlanner implements Loop {
         for (Node node : state.nodes().values()) {
             List<StandbyDuty> duties = plan.of(node);
             if (!duties.equals(node.getStandbyDutiesList())) {
-                transaction.put(
-                        Kind.NODE,
+                var _ = versions.put(
+                        transaction,
+                        node,
                         node.toBuilder()
                                 .clearStandbyDuties()
                                 .addAllStandbyDuties(duties)

@@ -28,6 +28,7 @@ import io.skep.wire.Command;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
+import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PeriodicOrder;
 import io.skep.wire.PeriodicSettings;
@@ -335,6 +336,24 @@ final class VerdictsTest {
                 .setUpdateVolume(UpdateVolume.newBuilder().setName("data").setReplicate(false)));
         nodes.settle();
         assertThat(state().nodes().values()).allMatch(node -> node.getStandbyDutiesCount() == 0);
+    }
+
+    @Test
+    void newDutiesDoNotConflictWithAnUpdateOfTheNode() {
+        deployShop();
+        Node read = nodes.cluster.node("b");
+        nodes.cluster.setImage(nodes.service("db").getId(), "db:2");
+        nodes.idle();
+        assertThat(nodes.cluster.node("b").getStandbyDutiesList()).isNotEqualTo(read.getStandbyDutiesList());
+
+        Command.Builder pause = Command.newBuilder();
+        pause.getUpdateNodeBuilder()
+                .setNodeId("b")
+                .setNodeVersion(read.getMeta().getVersion())
+                .setSpec(read.getSpec().toBuilder().setAvailability(NodeSpec.Availability.PAUSE));
+
+        assertThat(nodes.cluster.rejection(pause)).isNull();
+        assertThat(nodes.cluster.rejection(pause)).contains("out of sequence");
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.skep.wire.StandbyCheck;
 import io.skep.wire.StandbyDuty;
 import io.skep.wire.StandbyTask;
 import io.skep.wire.Task;
+import io.skep.wire.TaskState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -231,9 +232,16 @@ final class StandbyProbe {
         for (PortConfig port : ports) {
             String name =
                     port.getPublishedPort() + "/" + port.getProtocol().name().toLowerCase(Locale.ROOT);
-            if (used.contains(name)) {
+            if (used.contains(name) && !hasOwnTask()) {
                 throw new IOException("host port " + name + " is in use there");
             }
         }
+    }
+
+    /** A task of the service binds its ports before its container counts as running. */
+    private boolean hasOwnTask() {
+        return executor.tasks()
+                .anyMatch(each ->
+                        each.getServiceId().equals(task.getServiceId()) && each.getDesiredState() == TaskState.RUNNING);
     }
 }

@@ -74,18 +74,8 @@ final class ImageKeeper {
     ImageKeeper(Supplier<SpareImages> images, Path file) {
         this.images = images;
         this.file = file;
-        this.stored = load(file);
-    }
-
-    private static ImageKeeperFile load(Path file) {
-        try {
-            return Files.exists(file)
-                    ? ImageKeeperFile.parseFrom(Files.readAllBytes(file))
-                    : ImageKeeperFile.getDefaultInstance();
-        } catch (IOException e) {
-            LOG.warn("image: ignoring {}: {}", file, e.getMessage());
-            return ImageKeeperFile.getDefaultInstance();
-        }
+        this.stored = RecordFile.openOrReset(file, ImageKeeperFile.parser(), ImageKeeperFile.getDefaultInstance())
+                .get();
     }
 
     HeldImages held() {

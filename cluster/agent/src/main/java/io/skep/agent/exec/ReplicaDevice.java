@@ -78,7 +78,7 @@ public interface ReplicaDevice {
     void create(ReplicaSeed seed) throws IOException;
 
     /**
-     * Returns whether a standby's host has room for further writes.
+     * Returns whether a standby's host has space for further writes.
      *
      * @param primaryBytes what the replica will take once it has caught up; 0 if it has, or if that is unknown
      * @param connected lowers the bar, so that the standby does not come and go

@@ -268,19 +268,19 @@ final class ReplicaControllerTest {
     @Test
     void aStandbyWithoutRoomLeavesEvenWithoutAQuorumAndReturnsWithRoom() {
         standBy();
-        replica.room = false;
+        replica.hasSpace = false;
         leaderAccepts = false;
         assertThat(step(State.IN_SYNC, 1)).containsExactly("down", "STANDBY_OUTDATED@1");
         assertThat(step(State.IN_SYNC, 1)).containsExactly("STANDBY_OUTDATED@1");
         assertThat(step(State.ALONE, 2)).isEmpty();
-        replica.room = true;
+        replica.hasSpace = true;
         assertThat(step(State.ALONE, 2)).startsWith("attach or create");
     }
 
     @Test
     void aStandbyWithoutRoomStaysWhileItMayBeNeeded() {
         standBy();
-        replica.room = false;
+        replica.hasSpace = false;
         replica.peerDisk = Disk.FAILED;
         assertThat(step(State.IN_SYNC, 1)).containsExactly("PRIMARY_OUTDATED@1");
         replica.peerDisk = Disk.UP_TO_DATE;

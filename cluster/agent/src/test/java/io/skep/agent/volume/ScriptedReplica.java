@@ -19,7 +19,7 @@ final class ScriptedReplica implements ReplicaDevice {
     boolean permitted;
     boolean attachFails;
     boolean mountFails;
-    boolean room = true;
+    boolean hasSpace = true;
     boolean hostFull;
     boolean outsideFiles;
     boolean sound = true;
@@ -166,7 +166,7 @@ final class ScriptedReplica implements ReplicaDevice {
 
     @Override
     public boolean hasRoom(long primaryBytes, boolean connected) {
-        return room;
+        return hasSpace;
     }
 
     @Override

@@ -52,7 +52,7 @@ public final class StandbyCopy {
 
     /**
      * Stores a root in a private directory on any file system, unless it has a place already. Returns its tree. If that
-     * directory has disappeared, the root starts anew, so check first that its disk is mounted.
+     * directory has disappeared, the root starts empty, so check first that its disk is mounted.
      */
     public Path place(String root, Path rootDirectory) throws IOException {
         return place(StandbyLedger.load(directory), root, rootDirectory).tree();

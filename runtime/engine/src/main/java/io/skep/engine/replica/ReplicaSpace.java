@@ -15,7 +15,7 @@ import java.util.Set;
  * the volume offers only as much space as the host can spare. Not thread-safe.
  */
 public final class ReplicaSpace {
-    /** A file that is deleted when the host is full, to make room for the writes under way, and for a recovery. */
+    /** A file that is deleted when the host is full, to free space for the writes under way, and for a recovery. */
     static final String RESERVE = "reserve";
 
     private static final long RESERVE_BYTES = 64 << 20;

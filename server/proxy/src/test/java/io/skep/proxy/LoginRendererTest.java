@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.certs.api.PinnedCertificate;
 import io.skep.common.Digests;
 import io.skep.linux.SearchPath;
 import io.skep.wire.ProxyConfig;
@@ -52,11 +52,11 @@ class LoginRendererTest {
                 ServerSocket other = new ServerSocket(0)) {
             config.getSettingsBuilder().setHttpPort(one.getLocalPort()).setHttpsPort(other.getLocalPort());
         }
-        RootCertificateAuthority any = RootCertificateAuthority.create(Instant.now());
+        PinnedCertificate any = PinnedCertificate.create("apps");
         config.addCertificatesBuilder()
                 .addNames("*.apps.home")
-                .setChainPem(any.certificatePem().toStringUtf8())
-                .setKeyPem(any.keyPem().toStringUtf8());
+                .setChainPem(any.certificatePem())
+                .setKeyPem(any.keyPem());
         route("*", "").setLogin(RouteLogin.getDefaultInstance());
         route("blog", "").clearLogin();
         route("blog", "/my/admin").setLogin(RouteLogin.newBuilder().addUsers("zoë"));
@@ -64,6 +64,12 @@ class LoginRendererTest {
         session("a1", "anna", now + 3600);
         session("b2", "zoë", now + 3600);
         session("c3", "anna", now - 1);
+        for (String host : List.of("a.apps.home", "blog.apps.home")) {
+            config.getLoginsBuilder()
+                    .addTokensBuilder()
+                    .setUser("anna")
+                    .setHash(ByteString.copyFrom(Digests.sha256().digest(("secret:" + host).getBytes(UTF_8))));
+        }
         config.getLoginsBuilder().setDashboardOrigin("https://skep.home");
         apply();
     }
@@ -96,6 +102,45 @@ class LoginRendererTest {
                 .contains("from other sites");
         assertThat(curl("a", "/", cookie("a1", "a"), "-XPOST", "-HSec-Fetch-Site: same-origin"))
                 .contains(ADMITTED);
+    }
+
+    @Test
+    void aTokenIsAlsoThePasswordOfItsName() throws Exception {
+        assertThat(curl("a", "/", "-uanyone:secret", "--anyauth", "-XPROPFIND")).contains(ADMITTED);
+        assertThat(curl("blog", "/my/admin", "-uzoë:secret")).contains("anna may not use");
+        assertThat(curl("a", "/", "-uanna:of-the-app", cookie("a1", "a"))).contains(ADMITTED);
+        assertThat(curl("a", "/", "-uanna:secret", "-XPOST", "-HSec-Fetch-Site: cross-site"))
+                .contains("from other sites");
+        assertThat(List.of(
+                        curl("b", "/", "-uanna:secret"),
+                        curl("a", "/", "-uanna:wrong"),
+                        curl("a", "/", "-uanna:"),
+                        curl("a", "/", "-HAuthorization: Basic !")))
+                .allSatisfy(response ->
+                        assertThat(response).startsWith("HTTP/2 401").contains("www-authenticate: Skep-Token"));
+        assertThat(curl("a", "/", "-HSec-Fetch-Mode: cors"))
+                .startsWith("HTTP/2 401")
+                .doesNotContain("Basic");
+    }
+
+    @Test
+    void gitSendsATokenWhenItIsAsked() throws IOException {
+        assertThat(git("secret")).contains("error: 503");
+        assertThat(git("wrong")).contains("Authentication failed");
+    }
+
+    private String git(String password) throws IOException {
+        String server = "a.apps.home:" + config.getSettings().getHttpsPort();
+        return run(List.of(
+                "git",
+                "-c",
+                "http.proxy=",
+                "-c",
+                "http.sslVerify=false",
+                "-c",
+                "http.curloptResolve=" + server + ":127.0.0.1",
+                "ls-remote",
+                "https://anna:" + password + "@" + server + "/notes.git"));
     }
 
     @Test
@@ -235,7 +280,12 @@ class LoginRendererTest {
         List<String> command = new ArrayList<>(List.of(
                 "curl", "-sik", "-m30", "--noproxy", "*", "--path-as-is", "--connect-to", "::127.0.0.1:" + port, url));
         command.addAll(List.of(options));
-        try (InputStream out = new ProcessBuilder(command).start().getInputStream()) {
+        return run(command);
+    }
+
+    private static String run(List<String> command) throws IOException {
+        try (InputStream out =
+                new ProcessBuilder(command).redirectErrorStream(true).start().getInputStream()) {
             return new String(out.readAllBytes(), UTF_8);
         }
     }

@@ -81,9 +81,11 @@ class AppLoginTest {
             assertThat(guest.text("body")).doesNotContain("cookie", "code=");
             String cookie = "-HCookie: a=1; " + guest.cookie("__Host-skep-app") + "; b=2";
             String token = token(cluster, "anna");
-            for (String credential : List.of(cookie, token)) {
+            String password = token.replace("-HSkep-Token: ", "-uanna:");
+            for (String credential : List.of(cookie, token, password)) {
                 opensOnlyItsRoute(cluster, credential);
             }
+            assertThat(get(cluster, PHOTOS, token, "-uanna:of-the-app")).contains("authorization: Basic");
             assertThat(get(cluster, PHOTOS, cookie)).containsPattern("(?m)^cookie: a=1; b=2$");
             assertThat(get(cluster, "https://open.apps.home", "-HRemote-User: ben"))
                     .contains("app: photos")
@@ -119,6 +121,7 @@ class AppLoginTest {
             owner.awaitText("Revoked anna.");
             assertThat(get(cluster, PHOTOS, cookie)).contains(UNAUTHORIZED);
             assertThat(get(cluster, PHOTOS, token)).contains(UNAUTHORIZED);
+            assertThat(get(cluster, PHOTOS, password)).contains(UNAUTHORIZED);
             guest.awaitText("socket closed");
         }
     }
@@ -164,9 +167,12 @@ class AppLoginTest {
                         "-i",
                         "--http1.1",
                         "-HRemote-User: forged",
-                        "-HRemote_User: forged"))
+                        "-HRemote_User: forged",
+                        "-HRemote-Email: forged",
+                        "-HREMOTE-GROUPS: forged",
+                        "-HRemote_Name: forged"))
                 .contains("remote-user: anna", "cache-control: private")
-                .doesNotContain("forged", "__Host-", "skep-token");
+                .doesNotContain("forged", "__Host-", "skep-token", "authorization");
         assertThat(get(cluster, NOTES, credential)).contains(UNAUTHORIZED);
         assertThat(get(cluster, PHOTOS + "/admin", credential)).contains("anna may not use");
         assertThat(get(cluster, PHOTOS + "/Admin", credential)).contains("400 Bad Request");

@@ -338,6 +338,9 @@ public final class ClusterNetworks implements AutoCloseable {
         }
         if (joined.links != null) {
             joined.links.delete();
+        } else if (!joined.network.ingress() && !joined.network.isNodeLocal()) {
+            // It was adopted, and its last container has left before the node's configuration arrived.
+            OverlayLinks.delete(file(joined.network));
         }
         NodeNetworkConfig current = config;
         if (joined.network.encrypted() && current != null) {

@@ -609,6 +609,27 @@ final class ClusterNetworksTest {
     }
 
     @Test
+    void anAdoptedContainerThatLeavesBeforeAManagerAnswersLeavesOnlyTheIngressNetwork() throws IOException {
+        one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
+        NetworkNamespace x = container("x");
+        NetworkNamespace published = container("published");
+        one.join(WEB, endpoint("x", "10.0.1.2/24"), x);
+        one.join(INGRESS, endpoint("published", "10.0.0.9/24"), published);
+        one.close();
+
+        one = node(hostOne, "a", servicesOfOne);
+        one.adopt(WEB, endpoint("x", "10.0.1.2/24"), x);
+        one.adopt(INGRESS, endpoint("published", "10.0.0.9/24"), published);
+        one.deleteOthers();
+        one.leave(WEB.id(), "x");
+        one.leave(INGRESS.id(), "published");
+
+        assertThat(directory.resolve("a"))
+                .isDirectoryNotContaining("glob:**/overlay-*")
+                .isDirectoryContaining("glob:**/ingress-*");
+    }
+
+    @Test
     void restartAdoptsContainersWithoutInterruptingTraffic() throws IOException {
         one.configure(place("a", "192.0.2.1", INGRESS, "10.0.0.2/24"));
         other.configure(place("b", "192.0.2.2", INGRESS, "10.0.0.3/24"));

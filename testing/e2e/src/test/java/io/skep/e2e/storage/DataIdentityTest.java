@@ -93,10 +93,10 @@ class DataIdentityTest {
                 .contains("path " + path + ": node " + worker.name() + " has a second copy")
                 .doesNotContain("volume shop_data:");
         manager.skep("volume", "rm", path, "--node", worker.name()).expect();
+        // The path is on a tmpfs, which has no data to protect.
         assertThat(manager.skep("status").lines())
                 .filteredOn(line -> line.startsWith("NOTICE"))
-                .hasSize(2)
-                .allMatch(line -> line.contains(": one copy: "));
+                .containsExactly("NOTICE    stack shop: one copy: volume shop_data is on only one node");
         assertThat(worker.exec("cat", path + "/rows").expect()).isEqualTo("note");
     }
 

@@ -1,7 +1,5 @@
 package io.skep.daemon.metrics;
 
-import io.skep.apitypes.balance.AppVerdict;
-import io.skep.apitypes.json.JsonEnums;
 import io.skep.backup.run.BackupStatus;
 import io.skep.backup.run.BackupStatus.Step;
 import io.skep.backup.state.LocalBackups;
@@ -12,7 +10,6 @@ import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.ServiceHealth;
 import io.skep.control.explain.SwarmCertificate;
 import io.skep.control.model.TaskStates;
-import io.skep.control.verdict.Verdicts;
 import io.skep.control.volume.Replicas;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -79,7 +76,7 @@ final class ClusterMetrics {
         new ProxyMetrics(out, sources).writeCertificates(state);
         writeRepositoryBackups();
         writeReplicas();
-        writeVerdicts();
+        new VerdictMetrics(state, sources.exposesNames()).write(out, now);
         writeLocalBackups();
     }
 
@@ -238,22 +235,6 @@ final class ClusterMetrics {
         volumes.forEach(volume -> out.add(
                 MetricLabels.of("volume", volume.getName()),
                 Replicas.isInSync(volume) && !Replicas.pair(volume).getPrimaryOutdated()));
-    }
-
-    private void writeVerdicts() {
-        List<AppVerdict> apps = Verdicts.of(state, now);
-        out.gauge("skep_app_verdict", "What the loss of a node would do to an app");
-        apps.forEach(app -> out.add(labels(app).and("verdict", JsonEnums.name(app.verdict())), 1));
-        out.gauge("skep_app_failover_unattended", "Whether an app would survive the loss of a node without a command");
-        apps.forEach(app -> out.add(labels(app), app.unattended()));
-        out.gauge("skep_app_failover_loss_seconds", "Age of the periodic copy with which an app would return");
-        apps.stream()
-                .filter(app -> app.losesWritesSince() != null)
-                .forEach(app -> out.add(labels(app), (double) app.lossSeconds()));
-    }
-
-    private static MetricLabels labels(AppVerdict app) {
-        return MetricLabels.of("app", app.app()).and("kind", app.stack() ? "stack" : "service");
     }
 
     private void writeRepositoryBackups() {

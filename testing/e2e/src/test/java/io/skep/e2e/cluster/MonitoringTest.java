@@ -279,6 +279,8 @@ class MonitoringTest {
         String id = manager.docker("service", "inspect", "--format={{.ID}}", "shop_db")
                 .expect();
         awaitSeries("skep_service_running_replicas{service=\"\", service_id=\"" + id + "\"} == 1");
+        awaitSeries("skep_app_verdict{app=\"\", service_id=\"" + id + "\"} == 1");
+        awaitSeries("skep_app_verdict{app=\"shop_db\", service_id=\"" + id + "\"} == 1");
 
         assertThat(metrics(worker))
                 .doesNotContain("shop_", "bb:1", "container_cpu", '"' + manager.name(), '"' + worker.name());

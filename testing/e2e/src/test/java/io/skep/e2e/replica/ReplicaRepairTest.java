@@ -8,6 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 
 /** A cluster looks after the sparse volume of a database, on three real kernels. */
@@ -41,6 +42,38 @@ final class ReplicaRepairTest {
                 writer.verify();
             }
             cluster.requireNoSplitBrain();
+        }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "skep.replica.large", matches = "true", disabledReason = "runs in bin/test --long")
+    void aNewVolumeTakesGigabytesAtFullSpeedWithoutAQuorum() {
+        try (ReplicaCluster cluster = new ReplicaCluster("rbig", List.of(Database.SQLITE))) {
+            cluster.form();
+            cluster.omitSizeLabel(Database.SQLITE);
+            cluster.deploy(1, "replicated", "1", "").expect();
+            Pair pair = cluster.awaitSync(VOLUME);
+            ReplicaCluster.GUESTS.stream()
+                    .filter(guest -> guest != pair.primary())
+                    .forEach(guest -> cluster.stopDaemon(guest, "KILL"));
+
+            for (int part = 0; part < 6; part++) {
+                System.out.println(run(
+                        cluster,
+                        pair.primary(),
+                        "dd if=/dev/zero of=.mount/_data/film bs=1M count=512 oflag=append conv=notrunc,fsync 2>&1"));
+            }
+            run(
+                    cluster,
+                    pair.primary(),
+                    "echo credits >>.mount/_data/film; sync; fsfreeze -f .mount; fsfreeze -u .mount");
+
+            assertThat(run(
+                            cluster,
+                            pair.standby(),
+                            "dd if=data.img bs=4096 count=1 iflag=direct skip=$(debugfs -DcR 'bmap _data/film "
+                                    + (3 << 18) + "' data.img)"))
+                    .startsWith("credits");
         }
     }
 

@@ -72,8 +72,8 @@ public final class DispatcherService extends DispatcherGrpc.DispatcherImplBase {
 
     @Override
     public void session(SessionRequest request, StreamObserver<SessionMessage> response) {
-        NodeSession.MessageStream stream =
-                new NodeSession.MessageStream((ServerCallStreamObserver<SessionMessage>) response);
+        ServerCallStreamObserver<SessionMessage> call = (ServerCallStreamObserver<SessionMessage>) response;
+        NodeSession.MessageStream stream = new NodeSession.MessageStream(call);
         RpcCaller caller = RpcCaller.current();
         Command register = registration(caller, request);
         try {
@@ -85,10 +85,15 @@ public final class DispatcherService extends DispatcherGrpc.DispatcherImplBase {
         var _ = requireNode(caller.nodeId())
                 .thenCompose(known -> duplicates.admit(caller, request.getSessionId()))
                 .thenCompose(admitted -> router.execute(register))
-                .thenAccept(executed -> dispatcher
-                        .open(caller.nodeId(), request.getSessionId(), caller.liveness())
-                        .withAddress(caller.address())
-                        .open(stream))
+                .thenAccept(executed -> {
+                    // Attempts pile up without a quorum. One that the node has given up would replace its live session.
+                    if (!call.isCancelled()) {
+                        dispatcher
+                                .open(caller.nodeId(), request.getSessionId(), caller.liveness())
+                                .withAddress(caller.address())
+                                .open(stream);
+                    }
+                })
                 .whenComplete((opened, failure) -> {
                     if (failure != null) {
                         response.onError(AsyncResponses.status(failure));

@@ -4,8 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCalls;
+import io.skep.certs.swarm.NodeIdentity;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.manager.LocalConsensus;
 import io.skep.manager.RandomIds;
@@ -15,13 +21,18 @@ import io.skep.manager.leader.CommittedResult;
 import io.skep.manager.leader.LeaderRuntime;
 import io.skep.manager.rpc.ConnectionLiveness;
 import io.skep.manager.rpc.ManagerEnvironment;
+import io.skep.manager.rpc.RpcCaller;
 import io.skep.manager.rpc.VersionWatch;
 import io.skep.store.Store;
 import io.skep.wire.Cluster;
 import io.skep.wire.ClusterSpec;
 import io.skep.wire.Command;
+import io.skep.wire.DispatcherGrpc;
 import io.skep.wire.InitCluster;
 import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
+import io.skep.wire.SessionMessage;
+import io.skep.wire.SessionRequest;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
 import io.skep.wire.UpdateClusterRequest;
@@ -90,6 +101,65 @@ class SessionTimingTest {
                 .isInstanceOfSatisfying(
                         StatusRuntimeException.class,
                         e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.NOT_FOUND));
+    }
+
+    @Test
+    void aRegistrationThatItsNodeHasGivenUpDoesNotReplaceItsSession() {
+        DispatcherService service = new DispatcherService(
+                ports, dispatcher, new DuplicateNodeDetector(ports, dispatcher, router), reports, router);
+        FakeLiveness link = new FakeLiveness();
+        RpcCaller caller =
+                new RpcCaller(new NodeIdentity("self", NodeRole.MANAGER, "cluster"), "127.0.0.1", link, false);
+        log.hold();
+        Context.current().withValue(RpcCaller.KEY, caller).run(() -> {
+            ServerCall.Listener<SessionRequest> call = ServerCalls.asyncServerStreamingCall(service::session)
+                    .startCall(new SessionCall(link), new Metadata());
+            call.onMessage(SessionRequest.getDefaultInstance());
+            call.onHalfClose();
+        });
+        time.settle();
+        link.close();
+        NodeSession current = dispatcher.open("self", "", new FakeLiveness());
+
+        log.release();
+        time.advance(PERIOD);
+
+        assertThat(store.state().nodes().values())
+                .extracting(node -> node.getStatus().getAddr())
+                .containsExactly("127.0.0.1");
+        assertThat(lost).isEmpty();
+        assertThat(dispatcher.session("self")).isSameAs(current);
+    }
+
+    /** A call that ends with its connection. */
+    private static final class SessionCall extends ServerCall<SessionRequest, SessionMessage> {
+        private final ConnectionLiveness link;
+
+        SessionCall(ConnectionLiveness link) {
+            this.link = link;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return !link.isOpen();
+        }
+
+        @Override
+        public MethodDescriptor<SessionRequest, SessionMessage> getMethodDescriptor() {
+            return DispatcherGrpc.getSessionMethod();
+        }
+
+        @Override
+        public void request(int count) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(SessionMessage message) {}
+
+        @Override
+        public void close(Status status, Metadata trailers) {}
     }
 
     /** A connection that is alive until the test interrupts it. */

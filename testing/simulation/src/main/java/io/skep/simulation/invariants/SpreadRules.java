@@ -43,7 +43,7 @@ final class SpreadRules {
             }
             // Otherwise the state after the step is not the one in which the scheduler chose.
             if (sameNodes && onlyAdds && !TaskPredicates.isGlobal(service) && !failing.contains(service.getId())) {
-                checkSpread(change.after(), service, tasks);
+                checkSpread(change, service, tasks);
             }
         });
     }
@@ -68,7 +68,22 @@ final class SpreadRules {
         }
     }
 
-    private void checkSpread(ClusterState state, Service service, List<CommittedChange.OfTask> tasks) {
+    /** The writer of a shared volume prefers the architecture of the volume's last node to an even spread. */
+    private static boolean keepsArchitecture(ClusterState before, Task task, Node other) {
+        String chosen = architecture(before, task.getNodeId());
+        return !chosen.equals(architecture(before, other.getId()))
+                && VolumePredicates.records(before, task).stream()
+                        .filter(volume -> VolumePredicates.writtenShared(task).contains(volume.getName()))
+                        .anyMatch(volume -> chosen.equals(architecture(before, volume.getNodeId())));
+    }
+
+    private static String architecture(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        return node == null ? "" : node.getDescription().getPlatform().getArchitecture();
+    }
+
+    private void checkSpread(CommittedChange change, Service service, List<CommittedChange.OfTask> tasks) {
+        ClusterState state = change.after();
         List<Task> placed = tasks.stream()
                 .filter(each ->
                         each.before() == null || each.before().getNodeId().isEmpty())
@@ -88,7 +103,8 @@ final class SpreadRules {
         for (Task task : placed) {
             for (Node node : state.nodes().values()) {
                 if (counts.getOrDefault(node.getId(), 0) + 1 < counts.getOrDefault(task.getNodeId(), 0)
-                        && PendingTaskCheck.canRun(state, node, task)) {
+                        && PendingTaskCheck.canRun(state, node, task)
+                        && !keepsArchitecture(change.before(), task, node)) {
                     throw verdict.violation(
                             RULE,
                             Invariants.describe(task) + " was placed although " + node.getId() + " has fewer replicas");

@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.engine.volume.WriterFence;
@@ -39,6 +40,7 @@ final class LeaseGuard {
     private final Set<String> heardSourceIds = ConcurrentHashMap.newKeySet();
     private @Nullable InetSocketAddress address;
     private @Nullable DatagramSocket socket;
+    private @Nullable Thread server;
 
     LeaseGuard(Path file, Duration takeoverDelay) {
         this.records = RecordFile.openOrReset(file, GuardRecords.parser(), GuardRecords.getDefaultInstance());
@@ -55,11 +57,19 @@ final class LeaseGuard {
     }
 
     synchronized VolumeOperator.Execution start(VolumeOperation operation, VolumeOperator.Context context) {
-        if (socket == null && address != null) {
+        Guarded set = new Guarded(context);
+        set.update(operation);
+        guarded.add(set);
+        listen();
+        return set;
+    }
+
+    private void listen() {
+        if (socket == null && address != null && !guarded.isEmpty()) {
             try {
                 DatagramSocket opened = new DatagramSocket(address);
                 socket = opened;
-                Thread.ofVirtual().name("lease-guard").start(() -> serve(opened));
+                server = Thread.ofVirtual().name("lease-guard").start(() -> serve(opened));
             } catch (IOException e) {
                 LOG.warn(
                         "periodic copy: failed to open UDP port {}, so the loss of the quorum pauses the writers: {}",
@@ -67,10 +77,6 @@ final class LeaseGuard {
                         e.getMessage());
             }
         }
-        Guarded set = new Guarded(context);
-        set.update(operation);
-        guarded.add(set);
-        return set;
     }
 
     private void serve(DatagramSocket open) {
@@ -80,6 +86,11 @@ final class LeaseGuard {
             } catch (IOException e) {
                 LOG.debug("periodic copy: failed to grant a lease: {}", e.getMessage());
             }
+        }
+        // A closed socket keeps its port until its last receive has returned, so only now can another one have it.
+        synchronized (this) {
+            socket = null;
+            listen();
         }
     }
 
@@ -174,13 +185,17 @@ final class LeaseGuard {
 
         @Override
         public void cancel() {
+            Thread ending = null;
             synchronized (LeaseGuard.this) {
                 stopFencing();
                 guarded.remove(this);
                 if (guarded.isEmpty() && socket != null) {
                     socket.close();
-                    socket = null;
+                    ending = server;
                 }
+            }
+            if (ending != null) {
+                Uninterruptibles.joinUninterruptibly(ending);
             }
         }
     }

@@ -73,6 +73,19 @@ final class LeaseGuardTest implements VolumeOperator.Context {
         guard.cancel();
     }
 
+    @Test
+    void listensAgainRightAfterItsLastSetEnded() throws IOException {
+        LeaseGuard guard = new LeaseGuard(root.resolve("guard.pb"), DELAY);
+        guard.setAddress(address);
+        guard.setKey("source", key);
+
+        for (int round = 0; round < 200; round++) {
+            VolumeOperator.Execution set = guard.start(order(1, false), this);
+            assertThat(DirectLease.request(address, key, "set")).isTrue();
+            set.cancel();
+        }
+    }
+
     private VolumeOperator.Execution start(VolumeOperation order) throws IOException {
         LeaseGuard guard = new LeaseGuard(root.resolve("guard.pb"), DELAY);
         guard.setAddress(address);

@@ -137,7 +137,7 @@ final class StandbyProbe {
         executor.containers().requireSupported(create.getHostConfig());
         executor.containers().requireMountSources(create.getHostConfig());
         executor.networks().requireConfigurations(task);
-        requireFreePorts();
+        boolean portsAreKnown = checkPorts();
         for (var mount : create.getHostConfig().getMountsList()) {
             String source = mount.getSource();
             executor.copyCheck().require(source.startsWith("/") ? MountLabels.normalized(source) : source);
@@ -146,7 +146,7 @@ final class StandbyProbe {
         if (treeError != null && !treeError.isEmpty()) {
             throw new IOException(treeError);
         }
-        return hasImage && treeError != null;
+        return hasImage && portsAreKnown && treeError != null;
     }
 
     /** Returns false during the first pull. As for a task, a failed pull is accepted if the node has the image. */
@@ -205,13 +205,15 @@ final class StandbyProbe {
         return missing;
     }
 
-    /** Binds nothing, because that could take a port from a task that is starting. */
-    private void requireFreePorts() throws IOException {
+    /**
+     * Returns false if a port's user may be the service itself. Binds nothing, which could take a starting task's port.
+     */
+    private boolean checkPorts() throws IOException {
         List<PortConfig> ports = TaskContainer.hostPorts(task).stream()
                 .filter(port -> port.getPublishedPort() != 0)
                 .toList();
         if (ports.isEmpty()) {
-            return;
+            return true;
         }
         Set<String> used = new HashSet<>();
         try (NamespaceProbe host = NamespaceProbe.open(NetworkNamespace.ofProcess())) {
@@ -232,10 +234,14 @@ final class StandbyProbe {
         for (PortConfig port : ports) {
             String name =
                     port.getPublishedPort() + "/" + port.getProtocol().name().toLowerCase(Locale.ROOT);
-            if (used.contains(name) && !hasOwnTask()) {
+            if (used.contains(name)) {
+                if (hasOwnTask()) {
+                    return false;
+                }
                 throw new IOException("host port " + name + " is in use there");
             }
         }
+        return true;
     }
 
     /** A task of the service binds its ports before its container counts as running. */

@@ -83,6 +83,9 @@ public final class Dispatcher implements AutoCloseable {
     /** How long a node may be unreachable. Covers a three-second outage plus one second until the next probe. */
     static final Duration UNREACHABLE_TIMEOUT = Duration.ofMillis(4200);
 
+    /** How long a node may wait after a failed registration, in Docker and in Skep. */
+    private static final Duration REGISTRATION_BACKOFF_MAX = Duration.ofSeconds(8);
+
     /** How long before the timeout an unresponsive node is probed more often than once a second. */
     private static final long SUSPICION_NANOS = 1_000_000_000L;
 
@@ -225,6 +228,7 @@ public final class Dispatcher implements AutoCloseable {
 
     /** Extends a session and returns the period until the next heartbeat. */
     Duration heartbeat(NodeSession session) {
+        session.confirm();
         Duration period = period(session).plusMillis((long) ids.nextInt(2 * JITTER_MILLIS + 1) - JITTER_MILLIS);
         if (period.isNegative() || period.isZero()) {
             period = heartbeatPeriod();
@@ -402,6 +406,9 @@ public final class Dispatcher implements AutoCloseable {
             return deadline;
         }
         long left = scaledTimeoutNanos(UNREACHABLE_TIMEOUT) - session.idleNanos();
+        if (session.isAbandoned()) {
+            left += REGISTRATION_BACKOFF_MAX.toNanos();
+        }
         if (left <= 0 && !cutOff) {
             return now;
         }

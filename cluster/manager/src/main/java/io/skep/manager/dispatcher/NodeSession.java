@@ -47,6 +47,7 @@ public final class NodeSession {
     private volatile @Nullable ConnectionLiveness link;
     private volatile String address = "";
     private volatile long silentNanos;
+    private volatile boolean confirmed;
     private volatile @Nullable MessageStream stream;
     private volatile @Nullable AssignmentStream assignments;
     private volatile boolean answersNames;
@@ -110,7 +111,19 @@ public final class NodeSession {
     /** Sets the liveness of the connection that the node opened its session on. */
     synchronized void setLiveness(@Nullable ConnectionLiveness next) {
         silentNanos = 0;
+        confirmed = false;
         link = next;
+    }
+
+    /** Records a heartbeat, which shows that the node has received the session. */
+    void confirm() {
+        confirmed = true;
+    }
+
+    /** Returns whether the connection ended before its first heartbeat, as when the node's registration times out. */
+    boolean isAbandoned() {
+        ConnectionLiveness current = link;
+        return !confirmed && current != null && !current.isOpen();
     }
 
     /** Samples how long the node's connection has been unresponsive. */

@@ -228,6 +228,20 @@ class SessionTimingTest {
     }
 
     @Test
+    void waitsForTheBackoffOfANodeWhoseRegistrationTimedOut() {
+        for (String node : List.of("returns", "gone")) {
+            FakeLiveness link = new FakeLiveness();
+            dispatcher.open(node, "", link);
+            link.close();
+        }
+        time.advance(Duration.ofSeconds(12));
+        assertThat(lost).isEmpty();
+        openLinked("returns");
+        time.advance(Duration.ofSeconds(1));
+        assertThat(lost).containsExactly("gone");
+    }
+
+    @Test
     void monitoredNodeSendsFewerHeartbeatsButStillNeedsThem() {
         NodeSession session = dispatcher.open("hangs", "", new FakeLiveness());
         Duration period = dispatcher.heartbeat(session);

@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -45,6 +46,9 @@ import org.slf4j.LoggerFactory;
 final class BrowserConnection implements Runnable {
     static final int BODY_BYTES_MAX = 4 << 20;
     private static final int IDLE_MILLIS_MAX = 60_000;
+
+    /** The proxy's limit, because the login page's URL contains an app's. */
+    private static final int REQUEST_LINE_MAX = 32 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(BrowserConnection.class);
     private static final List<CharSequence> FROM_ENGINE = List.of(
@@ -102,7 +106,7 @@ final class BrowserConnection implements Runnable {
     /** Reads HTTP requests, and WebSocket frames after an upgrade request. */
     private void read() {
         EmbeddedChannel decoder = HeapChannels.of(
-                new HttpRequestDecoder(),
+                new HttpRequestDecoder(new HttpDecoderConfig().setMaxInitialLineLength(REQUEST_LINE_MAX)),
                 new AnonymousBodyLimit(guard),
                 new HttpObjectAggregator(BODY_BYTES_MAX, true));
         try {

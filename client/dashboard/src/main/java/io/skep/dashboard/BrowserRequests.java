@@ -63,6 +63,8 @@ final class BrowserRequests {
         if (path.startsWith(COMPOSE) && request.method().equals(HttpMethod.POST)) {
             return new BrowserPolicy.Compose(path.substring(COMPOSE.length()), engine.dialer());
         }
-        return reads(request) ? new BrowserPolicy.File(path.substring(1)) : new BrowserPolicy.Denied(405, "");
+        return reads(request)
+                ? new BrowserPolicy.File(path.substring(1).replaceFirst("^login\\.html\\?.*", "login.html"))
+                : new BrowserPolicy.Denied(405, "");
     }
 }

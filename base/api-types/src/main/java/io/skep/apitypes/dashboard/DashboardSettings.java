@@ -7,6 +7,7 @@ import io.skep.apitypes.json.JsonName;
  *
  * @param name its DNS name
  * @param isPublic whether it accepts clients outside the LAN
+ * @param publicLogin whether its login page does, which apps with a login need for such clients
  */
 public record DashboardSettings(
-        String name, @JsonName("Public") boolean isPublic) {}
+        String name, @JsonName("Public") boolean isPublic, boolean publicLogin) {}

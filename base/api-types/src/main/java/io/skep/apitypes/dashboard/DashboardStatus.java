@@ -10,10 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param url its address; empty while it is off
  * @param isPublic whether it accepts clients outside the LAN
+ * @param publicLogin whether its login page does
+ * @param name the DNS name to which the passkeys belong, also while it is off; empty if unknown
  * @param logins sorted by user
  */
 public record DashboardStatus(
-        String url, @JsonName("Public") boolean isPublic, List<Login> logins) {
+        String url, @JsonName("Public") boolean isPublic, boolean publicLogin, String name, List<Login> logins) {
     /**
      * A passkey, or an invitation to create one.
      *

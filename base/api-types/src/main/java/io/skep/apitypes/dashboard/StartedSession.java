@@ -4,7 +4,7 @@ package io.skep.apitypes.dashboard;
  * A new session.
  *
  * @param session its token
- * @param lifetimeSeconds the time until it expires
+ * @param lifetimeSeconds how long the browser keeps the token
  */
 public record StartedSession(String session, long lifetimeSeconds) {
     /** Omits the secrets. */

@@ -1,4 +1,5 @@
-// The entry point of the login page. The location's fragment is an invitation, an app's request, or the route to return to.
+// The entry point of the login page. With an app's request in the query, the fragment is the app's, and stays in the browser.
+// Otherwise the fragment is an invitation, the route to return to, or an app's request from a proxy before 0.5.0.
 
 import { ApiError, login } from './lib/api.js';
 import { byId, h, render } from './lib/dom.js';
@@ -6,8 +7,11 @@ import { capitalize, errorMessage } from './lib/format.js';
 import { createPasskey, logInWithPasskey, readInvitation } from './lib/passkeys.js';
 import { code, notice } from './ui/components.js';
 
-const token = /^#invitation=(.+)/.exec(location.hash)?.[1] ?? '';
-const app = /^#app=([\w.-]+):(\w+):(.*)/.exec(location.hash);
+const app = /^[?#]app=([\w.-]+):(\w+):(.*)/.exec(location.search.startsWith('?app=') ? location.search : location.hash);
+const appFragment = app?.[0].startsWith('?') ? location.hash : '';
+const token = app ? '' : /^#invitation=(.+)/.exec(location.hash)?.[1] ?? '';
+// The proxy sends a client here that may log in, but not use the dashboard.
+const onlyApps = location.search === '?apps';
 
 /** @typedef {{User: string, Guest: boolean, Apps: string[]}} Self */
 
@@ -43,7 +47,7 @@ async function logIn() {
   }
 }
 
-/** With a session, returns to the app that asked for it, or shows a guest's apps. */
+/** With a session, returns to the app that asked for it, or shows the user's apps. */
 async function resume() {
   /** @type {Self | undefined} */
   const self = await login('self', {}).catch((error) => {
@@ -51,9 +55,9 @@ async function resume() {
       throw error;
     }
   });
-  update({ self: app || self?.Guest ? self : undefined, invitation: undefined });
+  update({ self: app || onlyApps || self?.Guest ? self : undefined, invitation: undefined });
   if (self && app) {
-    location.replace((await login('app', { Host: app[1], State: app[2], Path: app[3] })).URL);
+    location.replace((await login('app', { Host: app[1], State: app[2], Path: app[3] })).URL + appFragment);
   }
 }
 

@@ -174,7 +174,7 @@ final class DashboardLoginCommands {
             throw new CommandException(
                     Code.INVALID_ARGUMENT, "missing dashboard name: expected a DNS name such as skep.home");
         }
-        ProxyCommands.setDashboard(transaction, enable.getHost(), enable.getPublic());
+        ProxyCommands.setDashboard(transaction, enable.getHost(), enable.getPublic(), enable.getPublicLogin());
         Cluster cluster = Lookups.requireCluster(transaction.state());
         if (!cluster.hasDashboardKeys()) {
             transaction.put(
@@ -184,7 +184,7 @@ final class DashboardLoginCommands {
     }
 
     private void disable() {
-        ProxyCommands.setDashboard(transaction, "", false);
+        ProxyCommands.setDashboard(transaction, "", false, false);
         Cluster cluster = Lookups.requireCluster(transaction.state());
         transaction.put(Kind.CLUSTER, cluster.toBuilder().clearDashboardKeys().build());
         for (DashboardLogin login : transaction.state().dashboardLogins().values()) {

@@ -221,6 +221,9 @@ public final class FeatureGate {
     }
 
     private static Feature of(UpdateDashboardLogins change) {
+        if (change.getEnable().getPublicLogin()) {
+            return new Feature("a public login page", FeatureLevel.DATA_ACTIVITIES);
+        }
         return change.hasAddToken()
                         || (change.hasInvite()
                                 && DashboardLogins.isGuest(change.getInvite().getLogin()))

@@ -3,6 +3,7 @@ package io.skep.control.command;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.NodeRemoval;
+import io.skep.control.login.LoginUses;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -68,6 +69,7 @@ final class NodeCommands {
         liveness.registered(after, command.getManagerId(), now);
         NewerCopies.report(transaction, now, after, command.getVolumeMarksList());
         ProxyCommands.followLanDomain(transaction, after);
+        LoginUses.record(transaction, now, after.getDescription().getLoginUsesList());
         return CommandResults.of(versions.put(transaction, node, after));
     }
 

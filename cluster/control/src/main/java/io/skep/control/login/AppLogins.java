@@ -2,9 +2,12 @@ package io.skep.control.login;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.Digests;
+import io.skep.common.Times;
 import io.skep.common.network.ProxySyntax;
+import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.DashboardToken;
 import io.skep.wire.ProxyLogins;
@@ -12,7 +15,7 @@ import io.skep.wire.ProxyRoute;
 import java.util.HexFormat;
 import java.util.List;
 
-/** The login in front of apps. An app's session is derived from the dashboard's, so opening an app stores nothing. */
+/** The login in front of apps. An app's session is derived from the dashboard's. */
 public final class AppLogins {
     private static final int ID_BYTES = 8;
 
@@ -25,16 +28,21 @@ public final class AppLogins {
         }
         DashboardSite site = DashboardSite.of(state);
         ProxyLogins.Builder logins = ProxyLogins.newBuilder().setDashboardOrigin(site == null ? "" : site.origin());
+        boolean upgraded = NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES);
+        logins.setAppInQuery(upgraded);
         for (DashboardLogin login : state.dashboardLogins().values()) {
+            int interval = upgraded ? LoginUses.intervalSeconds(login) : 0;
             if (login.hasAppToken()) {
                 logins.addTokensBuilder()
+                        .setReportIntervalSeconds(interval)
                         .setUser(login.getUser())
                         .setHash(login.getAppToken().getHash());
             } else if (site != null) {
                 for (DashboardToken session : login.getSessionsList()) {
                     logins.addSessions(session(site, session.getHash()).toBuilder()
                             .setUser(login.getUser())
-                            .setExpiresAt(session.getExpiresAt()));
+                            .setReportIntervalSeconds(interval)
+                            .setExpiresAt(Times.of(DashboardLogins.expiry(session))));
                 }
             }
         }

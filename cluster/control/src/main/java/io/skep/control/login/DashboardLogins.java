@@ -51,7 +51,13 @@ public final class DashboardLogins {
         return usable(state, now).filter(login -> hasSession(login, hash, now)).findFirst();
     }
 
-    public static boolean hasSession(DashboardLogin login, ByteString hash, Instant now) {
+    /** Ignores a session's extension, so that an app's open page cannot prolong its user's control of the cluster. */
+    public static boolean opensDashboard(DashboardLogin login, ByteString hash, Instant now) {
+        return login.getSessionsList().stream()
+                .anyMatch(session -> session.getHash().equals(hash) && now.isBefore(Times.of(session.getExpiresAt())));
+    }
+
+    private static boolean hasSession(DashboardLogin login, ByteString hash, Instant now) {
         return login.getSessionsList().stream().anyMatch(session -> matches(session, hash, now));
     }
 
@@ -67,7 +73,12 @@ public final class DashboardLogins {
     }
 
     public static boolean isValid(DashboardToken token, Instant now) {
-        return token.hasExpiresAt() && now.isBefore(Times.of(token.getExpiresAt()));
+        return token.hasExpiresAt() && now.isBefore(expiry(token));
+    }
+
+    /** Returns when an invitation ends, or a session with its extension. */
+    public static Instant expiry(DashboardToken token) {
+        return Times.of(token.hasExtendedUntil() ? token.getExtendedUntil() : token.getExpiresAt());
     }
 
     /** Returns a login's identity. Its prefix distinguishes it from a certificate of the same name in the audit log. */

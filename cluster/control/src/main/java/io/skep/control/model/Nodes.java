@@ -61,7 +61,11 @@ public final class Nodes {
 
     private static Node withoutChecks(Node node) {
         Node.Builder rest = node.toBuilder().clearMeta().clearStandbyDuties();
-        rest.getDescriptionBuilder().clearHeldImages().clearReplication().clearStandbyChecks();
+        rest.getDescriptionBuilder()
+                .clearHeldImages()
+                .clearReplication()
+                .clearStandbyChecks()
+                .clearLoginUses();
         return rest.build();
     }
 }

@@ -183,9 +183,9 @@ final class LoginLabels {
                         || (rule.getClients() == ProxySpec.Clients.BY_NAME
                                 && !rule.getHostsList().stream()
                                         .allMatch(host -> ProxySyntax.isUnder(host, settings.getLanDomain()))));
-        return isPublic && !settings.getDashboardPublic()
+        return isPublic && !settings.getDashboardPublic() && !settings.getLoginPublic()
                 ? List.of(
-                        "only LAN clients can log in to this service; for others, run \"skep dashboard up NAME --public\"")
+                        "only LAN clients can log in to this service; for others, run \"skep dashboard up NAME --public-login\"")
                 : List.of();
     }
 }

@@ -58,7 +58,7 @@ public final class ProxyCommands {
     }
 
     /** Routes a name to the dashboard; the empty name removes the route. */
-    public static void setDashboard(Transaction transaction, String name, boolean isPublic) {
+    public static void setDashboard(Transaction transaction, String name, boolean isPublic, boolean publicLogin) {
         String host = name("dashboard name", name, ProxySyntax::isHost, ProxySyntax.HOST_EXPECTED);
         checkDashboard(transaction.state(), host);
         store(
@@ -66,7 +66,15 @@ public final class ProxyCommands {
                 RouteTable.settings(transaction.state()).toBuilder()
                         .setDashboardHost(host)
                         .setDashboardPublic(isPublic)
+                        .setLoginPublic(publicLogin)
+                        .setFormerDashboardHost(host.isEmpty() ? lastDashboardHost(transaction.state()) : "")
                         .build());
+    }
+
+    /** Returns the dashboard's name, also while it is not served; empty if it is unknown. */
+    public static String lastDashboardHost(ClusterState state) {
+        ProxySettings settings = RouteTable.settings(state);
+        return settings.getDashboardHost().isEmpty() ? settings.getFormerDashboardHost() : settings.getDashboardHost();
     }
 
     /** Takes the LAN domain from a node that serves one, if the proxy was started without. */

@@ -386,7 +386,7 @@ final class ProxyRoutesTest {
     @Test
     void theDashboardSharesItsNameWithNoService() {
         up();
-        leader.change(transaction -> ProxyCommands.setDashboard(transaction, "skep.home", false));
+        leader.change(transaction -> ProxyCommands.setDashboard(transaction, "skep.home", false, false));
         assertThatThrownBy(() -> deploy(spec("shop_web", "skep.home", "path=/shop")))
                 .hasMessageContaining("in use by the dashboard");
     }

@@ -170,7 +170,9 @@ public final class AuditLog {
         }
         if (route.equals(DashboardRoutes.ENABLE.name())) {
             DashboardSettings settings = read(DashboardRoutes.ENABLE, body);
-            return bounded(settings.name()) + (settings.isPublic() ? " --public" : "");
+            return bounded(settings.name())
+                    + (settings.isPublic() ? " --public" : "")
+                    + (settings.publicLogin() ? " --public-login" : "");
         }
         if (route.equals(UserRoutes.ADD.name())) {
             NewUser user = read(UserRoutes.ADD, body);

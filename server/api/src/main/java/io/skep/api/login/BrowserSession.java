@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param client the browser's address
  */
 public record BrowserSession(ApiCaller caller, String user, String client, DashboardSite site, ByteString tokenHash) {
-    /** Returns false once the session has expired or ended. It needs no quorum, and does not block. */
+    /** Returns false once the session no longer opens the dashboard. It needs no quorum, and does not block. */
     public boolean isValid(@Nullable ClusterAccess cluster) {
         if (cluster == null) {
             return false;
@@ -25,8 +25,9 @@ public record BrowserSession(ApiCaller caller, String user, String client, Dashb
         ClusterState state = cluster.localState();
         DashboardLogin login = state.dashboardLogins().get(caller.getLoginId());
         return login != null
+                && DashboardLogins.caller(login).equals(caller)
                 && site.equals(DashboardSite.of(state))
-                && DashboardLogins.hasSession(login, tokenHash, cluster.now());
+                && DashboardLogins.opensDashboard(login, tokenHash, cluster.now());
     }
 
     boolean isGuest() {

@@ -17,6 +17,7 @@ import io.skep.common.Times;
 import io.skep.control.certificate.PrivateRoot;
 import io.skep.control.login.DashboardLogins;
 import io.skep.control.login.DashboardSite;
+import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -24,6 +25,7 @@ import io.skep.wire.AccessRule.Role;
 import io.skep.wire.DashboardKeys;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.DashboardToken;
+import io.skep.wire.ProxySettings;
 import io.skep.wire.UpdateDashboardLogins;
 import java.time.Instant;
 import java.util.Comparator;
@@ -62,9 +64,12 @@ public final class DashboardEndpoints {
                 .filter(login -> !login.hasAppToken())
                 .sorted(Comparator.comparing(DashboardLogin::getUser))
                 .toList();
+        ProxySettings settings = RouteTable.settings(state);
         return new DashboardStatus(
                 site == null ? "" : site.origin(),
-                RouteTable.settings(state).getDashboardPublic(),
+                settings.getDashboardPublic(),
+                settings.getDashboardPublic() || settings.getLoginPublic(),
+                ProxyCommands.lastDashboardHost(state),
                 logins.stream().map(login -> describe(login, now)).toList());
     }
 
@@ -78,7 +83,7 @@ public final class DashboardEndpoints {
                 login.hasPasskey() ? Times.of(login.getLastLoginAt()) : null,
                 login.hasPasskey() ? null : Times.of(login.getInvitation().getExpiresAt()),
                 DashboardLogins.sessions(login, now).stream()
-                        .map(session -> new DashboardStatus.Session(Times.of(session.getExpiresAt())))
+                        .map(session -> new DashboardStatus.Session(DashboardLogins.expiry(session)))
                         .toList());
     }
 
@@ -89,6 +94,7 @@ public final class DashboardEndpoints {
                 .setEnable(UpdateDashboardLogins.Enable.newBuilder()
                         .setHost(in.name())
                         .setPublic(in.isPublic())
+                        .setPublicLogin(in.publicLogin())
                         .setKeys(DashboardKeys.newBuilder()
                                 .setServerCertificatePem(server.certificatePem())
                                 .setServerKeyPem(server.keyPem())

@@ -29,6 +29,7 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.UpdateDashboardLogins;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -61,6 +62,9 @@ public final class SessionEndpoints {
         }
     }
 
+    /** The most that browsers allow. Use extends a session, so only the cluster knows when it ends. */
+    private static final Duration COOKIE_LIFETIME = Duration.ofDays(400);
+
     private final ClusterProvider clusterProvider;
     private final Auditor audit;
     private final LoginRateLimit limit = new LoginRateLimit(System::nanoTime);
@@ -80,6 +84,9 @@ public final class SessionEndpoints {
             if (session.isGuest()) {
                 // The page then goes to the login, which lists the guest's apps.
                 throw new ApiException(401, "guests have no access to the dashboard");
+            }
+            if (!session.isValid(clusterProvider.cluster())) {
+                throw BrowserSession.missing();
             }
             bind.accept(session);
             return None.NONE;
@@ -171,14 +178,14 @@ public final class SessionEndpoints {
     }
 
     private StartedSession register(Attempt attempt, PasskeyRegistration response) {
-        DashboardLogin login = invited(attempt, response.invitation());
+        var _ = invited(attempt, response.invitation());
         String token = LoginTokens.next();
         execute(UpdateDashboardLogins.newBuilder()
                 .setRegister(UpdateDashboardLogins.Register.newBuilder()
                         .setInvitationHash(attempt.hashOf(response.invitation()))
                         .setPasskey(verifier.registration(attempt.site, response))
                         .setSessionHash(LoginTokens.hash(attempt.site, token))));
-        return started(login, token);
+        return new StartedSession(token, COOKIE_LIFETIME.toSeconds());
     }
 
     private StartedSession logIn(Attempt attempt, PasskeyAssertion response) {
@@ -197,11 +204,7 @@ public final class SessionEndpoints {
                         .setLoginId(login.getId())
                         .setSignCount(verifier.assertion(attempt.site, response, login.getPasskey()))
                         .setSessionHash(LoginTokens.hash(attempt.site, token))));
-        return started(login, token);
-    }
-
-    private static StartedSession started(DashboardLogin login, String token) {
-        return new StartedSession(token, login.getSessionLifetime().getSeconds());
+        return new StartedSession(token, COOKIE_LIFETIME.toSeconds());
     }
 
     /** Describes a session's user, with the apps that admit them. */

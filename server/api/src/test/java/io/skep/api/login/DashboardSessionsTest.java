@@ -20,20 +20,25 @@ import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.JsonView;
 import io.skep.common.Times;
+import io.skep.control.login.AppLogins;
 import io.skep.control.login.DashboardBackends;
 import io.skep.control.login.DashboardLogins;
+import io.skep.control.login.DashboardSite;
+import io.skep.control.login.LoginUses;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.DashboardLogin;
+import io.skep.wire.LoginUse;
 import io.skep.wire.Node;
 import io.skep.wire.UpdateDashboardLogins;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -193,6 +198,41 @@ class DashboardSessionsTest {
         assertThat(invited + stored() + audit).doesNotContain(token, device.invitation);
         assertThat(Times.of(stored().getSessions(0).getExpiresAt()))
                 .isEqualTo(Times.of(stored().getLastLoginAt()).plusSeconds(60));
+    }
+
+    @Test
+    void useExtendsASessionOnlyForAppsAndRevivesNone() throws Exception {
+        invite("{'User': 'anna', 'SessionLifetime': 600000000000}");
+        String token = logIn("register", 200);
+        Instant start = cluster.now().truncatedTo(ChronoUnit.SECONDS);
+        reportUse(start.plusSeconds(100), start.plusSeconds(200));
+        DashboardLogin extended = stored();
+        assertThat(DashboardLogins.expiry(extended.getSessions(0))).isEqualTo(start.plusSeconds(700));
+        assertThat(Times.of(extended.getLastLoginAt())).isEqualTo(start.plusSeconds(100));
+        reportUse(start.plusSeconds(100), start.plusSeconds(300));
+        reportUse(start.plusSeconds(50), start.plusSeconds(300));
+        assertThat(stored()).isEqualTo(extended);
+
+        reportUse(start.plusSeconds(1_000_000), start.plusSeconds(400));
+        reportUse(start.plusSeconds(999), start.plusSeconds(1000));
+        assertThat(DashboardLogins.expiry(stored().getSessions(0))).isEqualTo(start.plusSeconds(1000));
+
+        changeStored(login -> login.getSessionsBuilder(0).setExpiresAt(Times.of(cluster.now())));
+        attach(token, 401);
+        String session = "{'Session': '" + token + "'}";
+        send(connect(), "POST /login/self", session, 200);
+        send(connect(), "POST /login/logout", session, 200);
+        send(connect(), "POST /login/self", session, 401);
+    }
+
+    private void reportUse(Instant used, Instant now) {
+        DashboardSite site = Objects.requireNonNull(DashboardSite.of(cluster.localState()));
+        LoginUse use = LoginUse.newBuilder()
+                .setCredential(AppLogins.session(site, stored().getSessions(0).getHash())
+                        .getId())
+                .setEpochSecond(used.getEpochSecond())
+                .build();
+        cluster.submit(transaction -> LoginUses.record(transaction, now, List.of(use)));
     }
 
     @Test

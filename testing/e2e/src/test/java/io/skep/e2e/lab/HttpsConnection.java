@@ -33,7 +33,7 @@ public class HttpsConnection implements AutoCloseable {
         socket.setSSLParameters(parameters);
     }
 
-    private static SSLContext trusting(Path root) throws IOException {
+    public static SSLContext trusting(Path root) throws IOException {
         try (InputStream in = Files.newInputStream(root)) {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);

@@ -195,7 +195,20 @@ final class HaproxyApi {
         }
     }
 
+    /** Returns whether the process answers a command in time. */
+    boolean responds(int timeoutSeconds) {
+        try {
+            return !send("show info", timeoutSeconds).isEmpty();
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     private String send(String command) throws IOException {
+        return send(command, TIMEOUT_SECONDS);
+    }
+
+    private String send(String command, int timeoutSeconds) throws IOException {
         FutureTask<String> exchange = new FutureTask<>(() -> {
             try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
                 Channels.newOutputStream(channel).write((command + "\n").getBytes(StandardCharsets.UTF_8));
@@ -205,7 +218,7 @@ final class HaproxyApi {
         // A Unix socket channel has no timeout, but an interrupt closes it.
         Thread.ofVirtual().name("proxy-api").start(exchange);
         try {
-            return exchange.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return exchange.get(timeoutSeconds, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException("HAProxy does not respond on " + socket, e);
         } catch (InterruptedException e) {

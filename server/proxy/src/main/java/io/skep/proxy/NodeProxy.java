@@ -72,6 +72,7 @@ public final class NodeProxy implements AutoCloseable {
     private final NodeConditions conditions;
     private final HaproxyProcess process;
     private final Haproxy haproxy;
+    private final HaproxyWatchdog watchdog;
     private final BackendMonitor monitor;
     private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
     private final DeviceAddresses devices = new DeviceAddresses(() -> wakes.offer(true));
@@ -112,6 +113,7 @@ public final class NodeProxy implements AutoCloseable {
         this.conditions = conditions;
         this.process = new HaproxyProcess(directory);
         this.haproxy = new Haproxy(directory, process);
+        this.watchdog = new HaproxyWatchdog(directory, process);
         this.tlsCheck = new BackendTlsCheck(directory);
         this.monitor = new BackendMonitor(directory, targets);
     }
@@ -271,6 +273,9 @@ public final class NodeProxy implements AutoCloseable {
                 LOG.warn("proxy: HAProxy has exited, restarting it");
                 return;
             }
+            if (watchdog.suspectsFreeze()) {
+                return;
+            }
         }
     }
 
@@ -286,6 +291,10 @@ public final class NodeProxy implements AutoCloseable {
                 attempt = new Attempt(config, "");
                 return true;
             }
+            Optional<Long> frozen = watchdog.killIfFrozen();
+            if (frozen.isPresent()) {
+                return fail(config, ProxyConditions.frozen(frozen.get()));
+            }
             List<NodeCondition> problems = run(config);
             report(problems);
             serving = process.pid().isPresent();
@@ -298,11 +307,15 @@ public final class NodeProxy implements AutoCloseable {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            NodeCondition failure = ProxyConditions.failed(e, directory);
-            report(List.of(failure));
-            attempt = new Attempt(config, failure.message());
-            return false;
+            return fail(config, ProxyConditions.failed(e, directory));
         }
+    }
+
+    private boolean fail(ProxyConfig config, NodeCondition failure) {
+        serving = false;
+        report(List.of(failure));
+        attempt = new Attempt(config, failure.message());
+        return false;
     }
 
     private void report(List<NodeCondition> problems) {

@@ -37,6 +37,15 @@ final class ProxyConditions {
                 "check that HAProxy is 2.4 or later, and read " + directory.resolve(HaproxyProcess.LOG));
     }
 
+    static NodeCondition frozen(long pid) {
+        return new NodeCondition(
+                NodeCondition.Type.PROXY,
+                "",
+                "failed to restart the proxy: HAProxy (pid " + pid + ") does not respond, and SIGKILL does not end it",
+                "thaw its cgroup, or repair the disk that it waits for; otherwise reboot the node\nps -o stat,wchan,cgroup "
+                        + pid);
+    }
+
     static NodeCondition rejected(HaproxySetup.Certificate certificate, String reason) {
         String name = certificate.names().getFirst();
         return new NodeCondition(

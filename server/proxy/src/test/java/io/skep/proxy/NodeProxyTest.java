@@ -122,6 +122,17 @@ class NodeProxyTest {
     }
 
     @Test
+    void restartsAFrozenHaproxy() throws Exception {
+        serve("a.home");
+        long pid = pid();
+        assertThat(new ProcessBuilder("sh", "-c", "kill -STOP " + pid).start().waitFor())
+                .isZero();
+        await("true", () -> String.valueOf(new HaproxyProcess(directory).pid().orElse(pid) != pid));
+        await("404", () -> curl("https://a.home"));
+        await("[]", () -> conditions.all().toString());
+    }
+
+    @Test
     void storesALoginWhereAnEarlierReleaseDoesNotResumeIt() throws Exception {
         serve("a.home");
         assertThat(directory.resolve("config.pb")).exists();

@@ -65,6 +65,8 @@ public enum FindingCode {
     NODE_FILE_SYSTEM(Category.CONDITION),
     /** A ready node is missing from gossip. */
     NODE_GOSSIP(Category.CONDITION),
+    /** The DNS servers of a node's host no longer resolve names. */
+    NODE_HOST_DNS(Category.CONDITION),
     /** No upstream server of the LAN DNS responds. */
     NODE_LAN_DNS(Category.CONDITION),
     /** A manager cannot write its local backup of the cluster state. */
@@ -79,6 +81,8 @@ public enum FindingCode {
     NODE_RAID_DEGRADED(Category.CONDITION),
     /** A node cannot restore its firewall rules, routes or links. */
     NODE_REPAIR_FAILED(Category.CONDITION),
+    /** A routing rule or route of another program, such as a VPN, diverts the traffic of a node's apps. */
+    NODE_ROUTING(Category.CONDITION),
     /** A node's containerd does not respond, or its engine failed to start. */
     NODE_RUNTIME_UNAVAILABLE(Category.CONDITION),
     /** A node's cluster file system is not mounted, or does not respond. */
@@ -171,7 +175,9 @@ public enum FindingCode {
     TASK_PORT_LOOPBACK(Category.SERVICE),
     /** A task does not listen on a port that its clients need. */
     TASK_PORT_CLOSED(Category.SERVICE),
-    /** A task listens, but on none of its published ports. */
+    /** Clients wait at a task's port, and its queue does not advance. */
+    TASK_PORT_STALLED(Category.SERVICE),
+    /** A task listens on none of its published ports, or has closed its last unpublished one. */
     TASK_PORTS_UNPUBLISHED(Category.SERVICE),
     /** Clients cannot reach a task, for a cause that only a later release knows. */
     TASK_UNREACHABLE(Category.SERVICE),
@@ -598,6 +604,7 @@ public enum FindingCode {
             case EMMC_WEAR -> NODE_EMMC_WEAR;
             case FILE_SYSTEM -> NODE_FILE_SYSTEM;
             case GOSSIP -> NODE_GOSSIP;
+            case HOST_DNS -> NODE_HOST_DNS;
             case LAN_DNS -> NODE_LAN_DNS;
             case LOCAL_BACKUP -> NODE_LOCAL_BACKUP;
             case MANAGER_FAILED -> NODE_MANAGER_FAILED;
@@ -605,6 +612,7 @@ public enum FindingCode {
             case PROXY -> NODE_PROXY;
             case RAID_DEGRADED -> NODE_RAID_DEGRADED;
             case REPAIR_FAILED -> NODE_REPAIR_FAILED;
+            case ROUTING -> NODE_ROUTING;
             case RUNTIME_UNAVAILABLE -> NODE_RUNTIME_UNAVAILABLE;
             case SHARED_VOLUME_ROOT -> NODE_SHARED_VOLUME_ROOT;
             case SUBNET_COLLISION -> NODE_SUBNET_COLLISION;

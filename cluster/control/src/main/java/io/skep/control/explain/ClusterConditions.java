@@ -37,6 +37,7 @@ public final class ClusterConditions {
             NodeCondition.Type.DATA_PATH.id(),
             NodeCondition.Type.GOSSIP.id(),
             NodeCondition.Type.REPAIR_FAILED.id(),
+            NodeCondition.Type.ROUTING.id(),
             NodeCondition.Type.SUBNET_COLLISION.id());
 
     /** The Docker Engine releases that derive IPsec SPIs differently from all others. */

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param faults the first broken step comes first. Each message is a clause without a subject, and each key is the
  *     step's name in metrics
- * @param partial whether only some of its ports are closed
+ * @param partial whether some of its ports may still serve clients
  */
 public record TaskOutage(Task task, List<Finding> faults, boolean partial) {
     private static final int DESCRIBED_MAX = 3;
@@ -45,19 +45,23 @@ public record TaskOutage(Task task, List<Finding> faults, boolean partial) {
      */
     static @Nullable TaskOutage of(ClusterState state, Task task, ProxyFaults proxy, Instant now) {
         List<Finding> faults = new ArrayList<>();
-        task.getStatus().getContainer().getReachability().getBrokenList().forEach(step -> faults.add(fault(step)));
+        List<BrokenStep> broken =
+                task.getStatus().getContainer().getReachability().getBrokenList();
+        broken.forEach(step -> faults.add(fault(step)));
         addUnannounced(state, task, faults);
-        boolean cutOff = !faults.isEmpty();
+        boolean cutOff = faults.stream().anyMatch(fault -> fault.code() != FindingCode.TASK_PORT_STALLED);
         TaskSockets sockets = TaskSockets.of(task);
         if (sockets != null) {
             addPorts(task, sockets, Duration.between(TaskStates.statusTime(task), now), faults);
         }
         // The proxy sees the effects of the other faults too.
         String proxyPort = "port " + proxy.failingPort(task) + "/tcp";
-        Finding atProxy =
-                cutOff || faults.stream().anyMatch(fault -> fault.message().contains(proxyPort))
-                        ? null
-                        : proxy.of(task);
+        Finding atProxy = cutOff
+                        || faults.stream()
+                                .anyMatch(fault -> fault.code() != FindingCode.TASK_PORT_STALLED
+                                        && fault.message().contains(proxyPort))
+                ? null
+                : proxy.of(task);
         if (atProxy != null) {
             faults.add(atProxy);
         }
@@ -65,6 +69,11 @@ public record TaskOutage(Task task, List<Finding> faults, boolean partial) {
             return null;
         }
         Set<Integer> served = TaskPorts.served(task);
+        if (served.isEmpty() && sockets != null && atProxy == null) {
+            // Its clients are other tasks, which may use any port.
+            sockets.reachable().forEach(socket -> served.add(socket.getPort()));
+        }
+        broken.forEach(step -> served.removeAll(step.getDeadPortsList()));
         if (atProxy != null) {
             served.remove(proxy.failingPort(task));
         }
@@ -107,6 +116,7 @@ public record TaskOutage(Task task, List<Finding> faults, boolean partial) {
             case INTERFACE -> FindingCode.TASK_INTERFACE_MISSING;
             case NAME -> FindingCode.TASK_NAME_UNRESOLVED;
             case PORT -> FindingCode.TASK_PORT_UNROUTED;
+            case QUEUE -> FindingCode.TASK_PORT_STALLED;
             case UNKNOWN, UNRECOGNIZED -> FindingCode.TASK_UNREACHABLE;
         };
         return fault(
@@ -131,10 +141,9 @@ public record TaskOutage(Task task, List<Finding> faults, boolean partial) {
         }
         Set<Integer> served = closed.isEmpty() ? Set.of() : TaskPorts.served(task);
         for (ClosedPort port : closed) {
-            // Other tasks may use any port, but one that has moved or was temporary is only missed if it was the last.
-            boolean needed = served.contains(port.getPort())
-                    || (sockets.reachable().isEmpty() && port.getPort() < TaskPorts.EPHEMERAL_MIN);
-            if (needed && (started || !port.getInherited()) && !loopback.contains(port.getPort())) {
+            if (served.contains(port.getPort())
+                    && (started || !port.getInherited())
+                    && !loopback.contains(port.getPort())) {
                 faults.add(fault(
                         FindingCode.TASK_PORT_CLOSED,
                         LISTEN,
@@ -168,9 +177,19 @@ public record TaskOutage(Task task, List<Finding> faults, boolean partial) {
                 faults.getFirst().code(), sockets == null ? text : text + "; it " + sockets.describe(), hints);
     }
 
-    /** Returns a remark for {@code skep why} if a task listens, but on none of its published ports. */
+    /** Returns a remark for {@code skep why} if a task has closed its last port, or listens on no published one. */
     static Optional<Finding> unusedPorts(Task task) {
         TaskSockets sockets = TaskSockets.of(task);
+        if (sockets != null
+                && sockets.reachable().isEmpty()
+                && TaskPorts.served(task).isEmpty()) {
+            return task.getStatus().getContainer().getReachability().getClosedList().stream()
+                    .filter(port -> !port.getInherited() && port.getPort() < TaskPorts.EPHEMERAL_MIN)
+                    .findFirst()
+                    .map(port -> Finding.of(
+                            FindingCode.TASK_PORTS_UNPUBLISHED,
+                            "has closed its unpublished port " + port.getPort() + "/tcp, and " + sockets.describe()));
+        }
         Set<Integer> published = TaskPorts.published(task, PortConfig.Protocol.TCP);
         if (sockets == null
                 || sockets.reachable().isEmpty()

@@ -206,14 +206,17 @@ class TaskOutageTest {
     }
 
     @Test
-    void anUnpublishedPortIsMissedOnlyIfItWasTheLastAndUntilTheTaskIsReplaced() {
+    void anUnpublishedPortThatClosesIsOnlyARemark() {
         create(1);
         listen(tcp(5432), tcp(8000), tcp(40000));
         listen(tcp(5432));
         assertThat(findings()).isEmpty();
 
         listen();
-        assertThat(onlyFinding().details().getFirst()).contains("5432/tcp").doesNotContain("40000");
+        assertThat(findings()).isEmpty();
+        assertThat(why().findings())
+                .extracting(Explanation.Entry::text)
+                .containsExactly("has closed its unpublished port 5432/tcp, and listens on no port");
 
         replaceTask();
         listen();
@@ -253,5 +256,33 @@ class TaskOutageTest {
 
         cluster.scale("web-id", 0);
         assertThat(findings()).isEmpty();
+    }
+
+    private Severity stall(Integer... deadPorts) {
+        report(
+                task(),
+                Reachability.newBuilder()
+                        .addListening(tcp(80))
+                        .addListening(tcp(9090))
+                        .addBroken(BrokenStep.newBuilder()
+                                .setStep(BrokenStep.Step.QUEUE)
+                                .setMessage("does not accept")
+                                .addAllDeadPorts(List.of(deadPorts))));
+        return onlyFinding().severity();
+    }
+
+    @Test
+    void aStalledQueueIsCriticalOnlyIfEveryPublishedPortIsDead() {
+        create(1, 80);
+        assertThat(stall()).isEqualTo(Severity.WARNING);
+        assertThat(stall(9090)).isEqualTo(Severity.WARNING);
+        assertThat(stall(80)).isEqualTo(Severity.CRITICAL);
+    }
+
+    @Test
+    void withoutPublishedPortsAllQueuesCount() {
+        create(1);
+        assertThat(stall(80)).isEqualTo(Severity.WARNING);
+        assertThat(stall(80, 9090)).isEqualTo(Severity.CRITICAL);
     }
 }

@@ -42,6 +42,7 @@ import org.slf4j.LoggerFactory;
 final class TaskCertificates {
     private static final Logger LOG = LoggerFactory.getLogger(TaskCertificates.class);
     private static final String TARGET = "/run/tls";
+    private static final String KEY = "privkey.pem";
 
     /** Has no dot, unlike the entries of names. */
     private static final String CA_ENTRY = "ca";
@@ -103,13 +104,23 @@ final class TaskCertificates {
 
     /** Writes the files of a task that is about to start, or makes it wait for them. */
     void write(Task task) throws IOException, TaskFailure {
+        List<Long> readers = keyReaders(task);
         for (String entry : entries(task)) {
             synchronized (files) {
                 Map<String, String> content = content(task, entry);
                 files.createDirectory(files.directoryOf(task.getId()));
-                var _ = replace(directory(task), entry, content);
+                var _ = replace(directory(task), entry, content, readers);
             }
         }
+    }
+
+    /** The files are written again once the container exists, before it starts. */
+    private List<Long> keyReaders(Task task) throws IOException {
+        Container container = options(task).getTlsNamesCount() == 0 ? null : containers.apply(task.getId());
+        return container == null
+                ? List.of()
+                : KeyReaders.of(
+                        container.record().getConfig(), container.files().users());
     }
 
     /** Updates the tasks' files in the background, unless they are up to date or an update is running. */
@@ -155,12 +166,13 @@ final class TaskCertificates {
     private void renew(Task task) throws IOException, InterruptedException {
         // Outlasts a restart of the daemon.
         Path signalDue = directory(task).resolveSibling("tls-changed");
+        List<Long> readers = keyReaders(task);
         for (String entry : entries(task)) {
             // The lock keeps a removed task's directory from being created again.
             synchronized (files) {
                 try {
                     if (Files.exists(link(directory(task), entry))
-                            && replace(directory(task), entry, content(task, entry))) {
+                            && replace(directory(task), entry, content(task, entry), readers)) {
                         Files.writeString(signalDue, "");
                     }
                 } catch (TaskFailure e) {
@@ -215,7 +227,7 @@ final class TaskCertificates {
                                 + SkepLabel.TLS_NAMES.key() + ", unless a certificate is being ordered");
             }
         }
-        return Map.of("fullchain.pem", served.getChainPem(), "privkey.pem", served.getKeyPem());
+        return Map.of("fullchain.pem", served.getChainPem(), KEY, served.getKeyPem());
     }
 
     /** Returns the names in a certificate that a route can have. */
@@ -237,13 +249,15 @@ final class TaskCertificates {
         return directory.resolve(entry.replace('*', '_'));
     }
 
-    /** Returns whether the entry has changed. Like a secret, it is readable by every user in the container. */
-    private static boolean replace(Path directory, String entry, Map<String, String> content) throws IOException {
+    /** Returns whether the entry has changed. A change of only its readers does not count. */
+    private static boolean replace(Path directory, String entry, Map<String, String> content, List<Long> readers)
+            throws IOException {
         Path link = link(directory, entry);
         byte[] digest = Digests.sha256().digest((entry + new TreeMap<>(content)).getBytes(StandardCharsets.UTF_8));
         Path version = Path.of("." + HexFormat.of().formatHex(digest, 0, 8));
         Path former = Files.isSymbolicLink(link) ? Files.readSymbolicLink(link) : null;
         if (version.equals(former)) {
+            restrict(link.resolve(KEY), readers);
             return false;
         }
         Path written = Files.createDirectories(directory.resolve(version));
@@ -252,6 +266,7 @@ final class TaskCertificates {
         for (Map.Entry<String, String> file : content.entrySet()) {
             Files.setAttribute(Files.writeString(written.resolve(file.getKey()), file.getValue()), "unix:mode", 0444);
         }
+        restrict(written.resolve(KEY), readers);
         Path next = directory.resolve(".next");
         Files.deleteIfExists(next);
         Files.move(Files.createSymbolicLink(next, version), link, StandardCopyOption.ATOMIC_MOVE);
@@ -259,5 +274,18 @@ final class TaskCertificates {
             AtomicFiles.deleteTree(directory.resolve(former));
         }
         return true;
+    }
+
+    private static void restrict(Path key, List<Long> readers) {
+        try {
+            if (!readers.isEmpty() && Files.exists(key)) {
+                KeyReaders.restrict(key, readers);
+            }
+        } catch (IOException e) {
+            LOG.warn(
+                    "failed to set the ACL of {}, so PostgreSQL will reject this key; the kernel needs CONFIG_TMPFS_POSIX_ACL: {}",
+                    key,
+                    e.getMessage());
+        }
     }
 }

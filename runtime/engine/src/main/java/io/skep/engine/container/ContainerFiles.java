@@ -67,6 +67,11 @@ public final class ContainerFiles {
      */
     public record PathStat(String name, long sizeBytes, long mode, Instant modified, String linkTarget) {}
 
+    /** Returns the IDs of the users in the image's {@code /etc/passwd}, by name. */
+    public Map<String, Long> users() throws IOException {
+        return ContainerUser.all(new LayeredFileReader(context.layers().mounts(container.id())));
+    }
+
     /** An action on a container's root file system. */
     @FunctionalInterface
     interface RootAction<T> {

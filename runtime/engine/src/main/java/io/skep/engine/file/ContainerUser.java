@@ -3,7 +3,9 @@ package io.skep.engine.file;
 import io.skep.common.EngineException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +76,13 @@ public record ContainerUser(long uid, long gid, List<Long> groups, String home) 
         additional.add(gid);
         String home = user != null && user.length > 5 && !user[5].isEmpty() ? user[5] : "/";
         return new ContainerUser(uid, gid, List.copyOf(new TreeSet<>(additional)), home);
+    }
+
+    /** Returns the IDs of an image's users, by name. */
+    public static Map<String, Long> all(LayeredFileReader files) throws IOException {
+        Map<String, Long> ids = new LinkedHashMap<>();
+        entries(files.text("/etc/passwd")).forEach(user -> ids.putIfAbsent(user[0], id(user, 2)));
+        return ids;
     }
 
     private static long group(List<String[]> groups, String name) {

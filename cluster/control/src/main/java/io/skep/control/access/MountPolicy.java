@@ -24,7 +24,7 @@ final class MountPolicy {
             "\\{\\{-?\\s*\\.(Service\\.(?:Name|ID)|Task\\.(?:Name|ID|Slot)|Node\\.(?:ID|Hostname))\\s*-?}}");
 
     /** Marks a template value that is known only at run time. */
-    private static final String VARIABLE = "\0";
+    static final String VARIABLE = "\0";
 
     private static final Pattern NFS_DEVICE = Pattern.compile("(\\[[^]]+]|[^:/,]*):(/[^,]*)");
     private static final Pattern CIFS_DEVICE = Pattern.compile("//([^/,\\\\]+)(/[^,\\\\]*)");
@@ -118,15 +118,20 @@ final class MountPolicy {
                         + Grants.hint("volume", source);
     }
 
-    /** Returns whether every name that the source can expand to belongs to the service's stack. */
-    private boolean isOfStack(String source, Annotations service) {
-        String name = TEMPLATE.matcher(source)
+    /** Returns a volume's name, with {@link #VARIABLE} for the values that are not known yet. */
+    static String expanded(String source, Annotations service) {
+        return TEMPLATE.matcher(source)
                 .replaceAll(template -> Matcher.quoteReplacement(
                         switch (template.group(1)) {
                             case "Service.Name" -> service.getName();
                             case "Task.Name" -> service.getName() + "." + VARIABLE;
                             default -> VARIABLE;
                         }));
+    }
+
+    /** Returns whether every name that the source can expand to belongs to the service's stack. */
+    private boolean isOfStack(String source, Annotations service) {
+        String name = expanded(source, service);
         String stack = StackNames.of(service);
         int variable = name.indexOf(VARIABLE);
         return !source.contains(VARIABLE)

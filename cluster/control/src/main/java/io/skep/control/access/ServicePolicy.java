@@ -9,6 +9,7 @@ import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.ObjectLabels;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
 import io.skep.control.proxy.RouteTable;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.store.ClusterState;
@@ -178,6 +179,7 @@ final class ServicePolicy {
                         port -> hadBound.contains(port) ? null : port(BoundPorts.portConfig(port))),
                 DependencyPolicy.denial(state, rights, spec, current),
                 networkModes.denial(spec, current),
+                new PrivilegedVolumes(state, rights, this).denial(spec, before),
                 names.takeoverDenial(spec, before),
                 new ProxyNamePolicy(state, rights).denial(spec, current));
     }
@@ -202,6 +204,19 @@ final class ServicePolicy {
                                 : service.getSpec().getAnnotations()),
                 each(networks, this::network),
                 networkModes.denial(task));
+    }
+
+    /** Like {@link #denial(Task)}, for the running and the future tasks of a service. */
+    @Nullable
+    String execDenial(Service service) {
+        ServiceSpec spec = service.getSpec();
+        return first(
+                denial(spec.getTask(), spec.getAnnotations()),
+                each(spec.getNetworksList(), this::network),
+                networkModes.denial(spec, service),
+                each(
+                        List.copyOf(state.tasksOfService(service.getId())),
+                        task -> TaskStates.isTerminal(task) ? null : denial(task)));
     }
 
     /** An operator may deploy a file whose protection an administrator has deployed before. */

@@ -7,12 +7,28 @@ import io.skep.wire.Mount;
 import io.skep.wire.VolumeRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Decides who may read and restore the files of a volume: its operators, if their own services could mount it. */
+/**
+ * Decides who may read and restore the files of a volume: its operators, if their own services could mount it, and if
+ * {@link PrivilegedVolumes} agrees.
+ */
 public final class VolumeFilePolicy {
     private VolumeFilePolicy() {}
 
     /** Returns why a caller is denied, or null. */
     public static @Nullable String denial(ClusterState state, CallerPermissions rights, VolumeRecord volume) {
+        String denial = mountDenial(state, rights, volume);
+        return denial != null ? denial : privilegeDenial(state, rights, volume);
+    }
+
+    /** Returns why the services that mount a volume close it to a caller, or null. */
+    public static @Nullable String privilegeDenial(ClusterState state, CallerPermissions rights, VolumeRecord volume) {
+        return rights.isAdministrator()
+                ? null
+                : new PrivilegedVolumes(state, rights, new ServicePolicy(state, rights)).denial(volume);
+    }
+
+    /** Returns why a volume is outside a caller's scope and grants, or null. */
+    public static @Nullable String mountDenial(ClusterState state, CallerPermissions rights, VolumeRecord volume) {
         if (rights.isAdministrator()) {
             return null;
         }

@@ -220,7 +220,7 @@ final class WritableData {
     private @Nullable String hostPathProblem(VolumeRecord volume, @Nullable Node owner) {
         // A restore writes to the path, even if the caller changes only other services.
         String denial = update.hasCaller()
-                ? VolumeFilePolicy.denial(
+                ? VolumeFilePolicy.mountDenial(
                         before, CallerPermissions.of(CallerPermissions.access(before), update.getCaller()), volume)
                 : null;
         if (denial != null) {

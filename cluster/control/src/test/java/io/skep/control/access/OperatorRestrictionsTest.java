@@ -24,6 +24,8 @@ import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
+import io.skep.wire.VolumeRecord;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,6 +107,43 @@ class OperatorRestrictionsTest {
                 .setTarget("/backup");
         assertThat(String.valueOf(CommandPolicy.denial(world.state(), run.build())))
                 .contains("may not deploy service shop_web", "/srv");
+    }
+
+    private void deploy(String name, String source, boolean readOnly, String... capabilities) {
+        ServiceSpec.Builder spec = spec(name);
+        spec.getTaskBuilder()
+                .getContainerBuilder()
+                .addAllCapabilityAdd(List.of(capabilities))
+                .addMountsBuilder()
+                .setType(Mount.Type.VOLUME)
+                .setSource(source)
+                .setTarget("/data")
+                .setReadonly(readOnly);
+        leader.change(transaction -> transaction.put(
+                Kind.SERVICE, Service.newBuilder().setId(name).setSpec(spec).build()));
+    }
+
+    private @Nullable String refusalOfFiles(String volume) {
+        return VolumeFilePolicy.denial(
+                world.state(),
+                CallerPermissions.of(CallerPermissions.access(world.state()), ANNA),
+                VolumeRecord.newBuilder().setName(volume).setStack("shop").build());
+    }
+
+    @Test
+    void closesTheVolumesOfAPrivilegedService() {
+        deploy("shop_vpn", "shop_keys-{{.Task.Slot}}", true, "NET_ADMIN");
+        deploy("shop_reader", "shop_keys-1", true);
+
+        assertThat(refusalOfFiles("shop_keys-1")).contains("service shop_vpn", "capability:NET_ADMIN");
+        assertThat(refusalOfVolume("shop_keys-1")).contains("service shop_vpn", "volume:shop_keys-1");
+        assertThat(refusalOfVolume("shop_keys-{{ .Task.Slot }}")).contains("service shop_vpn");
+        assertThat(refusalOfFiles("shop_data")).isNull();
+        assertThat(refusalOfVolume("shop_data")).isNull();
+
+        deploy("shop_writer", "shop_keys-1", false);
+        assertThat(refusalOfFiles("shop_keys-1")).isNull();
+        assertThat(refusalOfFiles("shop_keys-2")).isNotNull();
     }
 
     private @Nullable String refusalOfLabel(String key, String value) {

@@ -517,6 +517,22 @@ final class StackUpdateTest {
     }
 
     @Test
+    void anOperatorRestoresNoDataOfAPrivilegedService() {
+        ServiceSpec.Builder db = db("app:2");
+        db.getTaskBuilder().getContainerBuilder().addCapabilityAdd("NET_ADMIN");
+        run(start(db));
+        reach(Phase.SUCCEEDED);
+        ApiCaller anna = ApiCaller.newBuilder().setName("anna").build();
+        grant("shop");
+        run(start(web("app:2")).setCaller(anna));
+        reach(Phase.SUCCEEDED);
+
+        assertThat(cluster.rejection(rollBack().setCaller(anna))).contains("may not restore volume", "service shop_db");
+        run(rollBack());
+        reach(Phase.SUCCEEDED);
+    }
+
+    @Test
     void aStateFromABackupRestoresNoData() {
         run(start(db(BROKEN)));
         reach(Phase.STARTING);

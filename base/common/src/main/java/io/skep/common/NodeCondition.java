@@ -22,6 +22,7 @@ public record NodeCondition(Type type, String subject, String message, String fi
         CPU_THROTTLED,
         DASHBOARD,
         DATA_PATH,
+        DEVICE_ROUTE,
         DISK_FULL,
         DISK_PRESSURE,
         DISK_UNWRITABLE,

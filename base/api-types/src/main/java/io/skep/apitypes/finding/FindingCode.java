@@ -49,6 +49,8 @@ public enum FindingCode {
     NODE_DASHBOARD(Category.CONDITION),
     /** A node cannot exchange overlay traffic with another. */
     NODE_DATA_PATH(Category.CONDITION),
+    /** A node's proxy has found that the route to a device needs another setting. */
+    NODE_DEVICE_ROUTE(Category.CONDITION),
     /** A file system under a node's data root is full. */
     NODE_DISK_FULL(Category.CONDITION),
     /** A file system under a node's data root is nearly full. */
@@ -595,6 +597,7 @@ public enum FindingCode {
             case CLOCK_SKEW -> NODE_CLOCK_SKEW;
             case CPU_THROTTLED -> NODE_CPU_THROTTLED;
             case DASHBOARD -> NODE_DASHBOARD;
+            case DEVICE_ROUTE -> NODE_DEVICE_ROUTE;
             case DATA_PATH -> NODE_DATA_PATH;
             case DISK_FULL -> NODE_DISK_FULL;
             case DISK_PRESSURE -> NODE_DISK_PRESSURE;

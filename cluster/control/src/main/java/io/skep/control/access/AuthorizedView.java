@@ -2,6 +2,7 @@ package io.skep.control.access;
 
 import com.google.protobuf.Message;
 import io.skep.common.CredentialMask;
+import io.skep.common.NodeCondition;
 import io.skep.control.model.DumpFailure;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -20,6 +21,7 @@ import io.skep.wire.Mount;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.Node;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
@@ -31,6 +33,7 @@ import io.skep.wire.TaskSpec;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -116,7 +119,7 @@ public final class AuthorizedView implements ClusterState.View {
                     case Cluster cluster -> withoutKeys(cluster);
                     case Service service -> shown(service);
                     case Task task -> shown(task);
-                    case Node node -> seesNode(node) ? node : null;
+                    case Node node -> seesNode(node) ? shown(node) : null;
                     case Network network -> seesNetwork(network) ? network : null;
                     case Secret secret -> shown(secret);
                     case Config config -> shown(config);
@@ -135,13 +138,19 @@ public final class AuthorizedView implements ClusterState.View {
                 };
     }
 
-    private static Cluster withoutKeys(Cluster cluster) {
+    /** Devices belong to no stack, so only a role for the whole cluster covers them. */
+    private boolean seesDevices() {
+        return sees(Annotations.getDefaultInstance());
+    }
+
+    private Cluster withoutKeys(Cluster cluster) {
         return Cluster.newBuilder()
                 .setId(cluster.getId())
                 .setMeta(cluster.getMeta())
                 .setRegistry(cluster.getRegistry())
-                .setProxy(
-                        ProxySettings.newBuilder().setEnabled(cluster.getProxy().getEnabled()))
+                .setProxy(ProxySettings.newBuilder()
+                        .setEnabled(cluster.getProxy().getEnabled())
+                        .addAllExternalRoutes(seesDevices() ? cluster.getProxy().getExternalRoutesList() : List.of()))
                 .setVolumes(VolumeSettings.newBuilder()
                         .setPolicy(cluster.getVolumes().getPolicy()))
                 .setSpec(ClusterSpec.newBuilder()
@@ -154,6 +163,17 @@ public final class AuthorizedView implements ClusterState.View {
     private boolean seesVolume(VolumeRecord volume) {
         return rights.roleFor(volume) != Role.NONE
                 || whole.tasksOfVolume(volume.getName()).stream().anyMatch(task -> roleFor(task) != Role.NONE);
+    }
+
+    private Node shown(Node node) {
+        if (node.getDescription().getConditionsCount() == 0 || seesDevices()) {
+            return node;
+        }
+        NodeDescription.Builder description = node.getDescription().toBuilder().clearConditions();
+        node.getDescription().getConditionsList().stream()
+                .filter(condition -> !condition.getType().equals(NodeCondition.Type.DEVICE_ROUTE.id()))
+                .forEach(description::addConditions);
+        return node.toBuilder().setDescription(description).build();
     }
 
     /** Of a backup, the caller needs only the last error. */

@@ -188,7 +188,8 @@ public final class ClusterConditions {
                     if (condition.getType().equals(NodeCondition.Type.LOCAL_BACKUP.id())
                             || condition.getType().equals(NodeCondition.Type.BACKGROUND_WORK.id())
                             || condition.getType().equals(NodeCondition.Type.LAN_DNS.id())
-                            || condition.getType().equals(NodeCondition.Type.DASHBOARD.id())
+                            || condition.getType().equals(NodeCondition.Type.DEVICE_ROUTE.id())
+|| condition.getType().equals(NodeCondition.Type.DASHBOARD.id())
                             || condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())) {
                         return false;
                     }

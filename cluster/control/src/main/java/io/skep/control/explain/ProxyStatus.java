@@ -91,7 +91,10 @@ public final class ProxyStatus {
     }
 
     private boolean isVisible(ProxyRoute route) {
-        return route.getServiceId().isEmpty() || visible.services().get(route.getServiceId()) != null;
+        // A view has all devices or none.
+        return route.getServiceId().isEmpty()
+                ? route.getDashboard() || RouteTable.settings(visible).getExternalRoutesCount() > 0
+                : visible.services().get(route.getServiceId()) != null;
     }
 
     public String url(ProxyRoute route) {

@@ -33,8 +33,8 @@ import java.util.stream.Stream;
 /** {@code /skep/proxy}: the HTTPS proxy's settings and routes. A Skep extension. The status needs no quorum. */
 public final class ProxyEndpoints {
 
-    private static final Set<String> CONDITIONS =
-            Set.of(NodeCondition.Type.PROXY.id(), NodeCondition.Type.DASHBOARD.id());
+    private static final Set<String> CONDITIONS = Set.of(
+            NodeCondition.Type.PROXY.id(), NodeCondition.Type.DASHBOARD.id(), NodeCondition.Type.DEVICE_ROUTE.id());
 
     private final ClusterProvider asCaller;
     private final ClusterProvider unfiltered;
@@ -129,7 +129,7 @@ public final class ProxyEndpoints {
                 settings.getHttpsPort(),
                 settings.getOutsidePort(),
                 RoutingJson.describe(settings.getTunnel()),
-                settings.getExternalRoutesList().stream()
+                RouteTable.settings(visible).getExternalRoutesList().stream()
                         .map(RoutingJson::describe)
                         .toList(),
                 settings.getLanDomain(),

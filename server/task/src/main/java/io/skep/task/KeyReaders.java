@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import io.skep.engine.container.Container;
 import io.skep.engine.record.Config;
 import io.skep.linux.LinuxFiles;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -22,8 +24,10 @@ final class KeyReaders {
     private static final Pattern ID_VARIABLE = Pattern.compile("(?is)[^=]*(uid|user)[^=]*=[0-9:]+");
     private static final Pattern POSTGRES_VARIABLE = Pattern.compile("(?s)PGDATA=.*|PATH=.*postgres.*");
 
-    /** The first IDs that {@code useradd} assigns, with and without {@code --system}. */
-    private static final List<Long> NEW_USERS = List.of(999L, 1000L, 1001L);
+    /** The IDs that an entrypoint usually gives a user that it creates. */
+    private static final List<Long> NEW_USERS = LongStream.concat(LongStream.range(1, 200), LongStream.range(970, 1030))
+            .boxed()
+            .toList();
 
     /** The ACL must fit into a block of ext4, for {@code cp -p}. */
     private static final int USERS_MAX = 400;
@@ -41,10 +45,19 @@ final class KeyReaders {
     private KeyReaders() {}
 
     /** Returns the sorted IDs of the readers, or none if everyone may read. */
-    static List<Long> of(Config container, Map<String, Long> imageUsers) {
+    static List<Long> of(Container container) throws IOException {
+        boolean hasBinary = false;
+        for (String directory : List.of("/bin", "/usr/bin", "/usr/local/bin")) {
+            hasBinary |= container.files().has(directory + "/postgres");
+        }
+        return of(container.record().getConfig(), container.files().users(), hasBinary);
+    }
+
+    static List<Long> of(Config container, Map<String, Long> imageUsers, boolean hasBinary) {
         String command =
                 String.join(" ", container.getEntrypointList()) + " " + String.join(" ", container.getCmdList());
-        if (!imageUsers.containsKey("postgres")
+        if (!hasBinary
+                && !imageUsers.containsKey("postgres")
                 && !command.contains("ssl_key_file")
                 && container.getEnvList().stream().noneMatch(POSTGRES_VARIABLE.asMatchPredicate())) {
             return List.of();
@@ -54,9 +67,9 @@ final class KeyReaders {
                         container.getEnvList().stream()
                                 .filter(ID_VARIABLE.asMatchPredicate())
                                 .flatMap(KeyReaders::ids),
-                        NEW_USERS.stream(),
                         imageUsers.values().stream(),
-                        ids(command))
+                        ids(command),
+                        NEW_USERS.stream())
                 .flatMap(some -> some)
                 .distinct()
                 .limit(USERS_MAX)

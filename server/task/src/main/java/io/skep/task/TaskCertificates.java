@@ -117,10 +117,7 @@ final class TaskCertificates {
     /** The files are written again once the container exists, before it starts. */
     private List<Long> keyReaders(Task task) throws IOException {
         Container container = options(task).getTlsNamesCount() == 0 ? null : containers.apply(task.getId());
-        return container == null
-                ? List.of()
-                : KeyReaders.of(
-                        container.record().getConfig(), container.files().users());
+        return container == null ? List.of() : KeyReaders.of(container);
     }
 
     /** Updates the tasks' files in the background, unless they are up to date or an update is running. */

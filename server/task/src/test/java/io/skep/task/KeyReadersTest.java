@@ -12,14 +12,15 @@ class KeyReadersTest {
     @Test
     void everyoneReadsTheKeysOfOtherApps() {
         container.setUser("1883").addEnv("POSTGRES_HOST=postgres");
-        assertThat(KeyReaders.of(container.build(), Map.of("mosquitto", 1883L))).isEmpty();
+        assertThat(KeyReaders.of(container.build(), Map.of("mosquitto", 1883L), false))
+                .isEmpty();
     }
 
     @Test
     void listsEachUserThatAnImageWithPostgresMaySwitchTo() {
         container.addEnv("PUID=1234").addEnv("PORT=5432").addEntrypoint("gosu").addCmd("4321");
-        assertThat(KeyReaders.of(container.build(), Map.of("postgres", 70L, "nginx", 101L)))
-                .contains(70L, 101L, 1234L, 4321L)
+        assertThat(KeyReaders.of(container.build(), Map.of("postgres", 70L, "nginx", 10_001L), false))
+                .contains(70L, 10_001L, 1234L, 4321L)
                 .doesNotContain(5432L)
                 .isSorted();
     }
@@ -27,6 +28,6 @@ class KeyReadersTest {
     @Test
     void recognizesPostgresWithoutItsUser() {
         container.setUser("1000620000:0").addEnv("PATH=/opt/postgresql/bin:/bin");
-        assertThat(KeyReaders.of(container.build(), Map.of())).contains(1_000_620_000L);
+        assertThat(KeyReaders.of(container.build(), Map.of(), false)).contains(1_000_620_000L);
     }
 }

@@ -189,7 +189,7 @@ public final class ClusterConditions {
                             || condition.getType().equals(NodeCondition.Type.BACKGROUND_WORK.id())
                             || condition.getType().equals(NodeCondition.Type.LAN_DNS.id())
                             || condition.getType().equals(NodeCondition.Type.DEVICE_ROUTE.id())
-|| condition.getType().equals(NodeCondition.Type.DASHBOARD.id())
+                            || condition.getType().equals(NodeCondition.Type.DASHBOARD.id())
                             || condition.getType().equals(NodeCondition.Type.CERTIFICATE.id())) {
                         return false;
                     }

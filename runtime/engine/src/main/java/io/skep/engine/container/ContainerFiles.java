@@ -72,6 +72,13 @@ public final class ContainerFiles {
         return ContainerUser.all(new LayeredFileReader(context.layers().mounts(container.id())));
     }
 
+    /** Returns whether the root file system has a path. It ignores the container's mounts. */
+    public boolean has(String path) throws IOException {
+        return new LayeredFileReader(context.layers().mounts(container.id()))
+                .missing(path)
+                .isEmpty();
+    }
+
     /** An action on a container's root file system. */
     @FunctionalInterface
     interface RootAction<T> {

@@ -171,6 +171,7 @@ final class RunningNode implements AutoCloseable {
         }
         if (settings.proxy() != null) {
             settings.proxy().setBackendListener(this::refreshDescription);
+            settings.proxy().setLoginListener(this::refreshDescription);
             settings.proxy()
                     .setLanAddresses(() -> LanAddresses.find(
                             settings.lanInterface(),
@@ -356,6 +357,7 @@ final class RunningNode implements AutoCloseable {
         }
         if (settings.proxy() != null) {
             description.addAllBackendFailures(settings.proxy().backendFailures());
+            description.addAllLoginUses(settings.proxy().loginUses());
         }
         if (executor != null) {
             executor.describeStorage(description, location.current().advertise().host());

@@ -41,11 +41,17 @@ final class Haproxy {
     private final Path directory;
     private final HaproxyProcess process;
     private final HaproxyApi api;
+    private final LoginMonitor logins;
 
     Haproxy(Path directory, HaproxyProcess process) {
         this.directory = directory;
         this.process = process;
         this.api = new HaproxyApi(directory.resolve(HaproxyProcess.SOCKET));
+        this.logins = new LoginMonitor(directory);
+    }
+
+    LoginMonitor logins() {
+        return logins;
     }
 
     /** Starts, reloads or updates HAProxy, and returns the reason for each certificate that it has rejected. */
@@ -68,6 +74,7 @@ final class Haproxy {
         Map<Certificate, String> rejected = setCertificates(wanted);
         if (!api.description().equals(revision)) {
             wanted.values().removeIf(rejected::containsKey);
+            logins.beforeReload();
             start(binary, setup, revision, wanted);
             LOG.info("proxy: reloaded HAProxy");
         }

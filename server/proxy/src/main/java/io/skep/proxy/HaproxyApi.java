@@ -1,6 +1,9 @@
 package io.skep.proxy;
 
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.Reader;
+import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
@@ -15,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** A client of HAProxy's runtime API. Arguments must be free of whitespace and semicolons. */
 final class HaproxyApi {
@@ -35,10 +39,37 @@ final class HaproxyApi {
     /** A command must fit into HAProxy's buffer, which is 16 KiB in a process that 0.3.0 has started. */
     private static final int PAYLOAD_MAX = 15_000;
 
+    private static final String PROMPT = "\n> ";
+
     private final Path socket;
+    private @Nullable SocketChannel pinned;
 
     HaproxyApi(Path socket) {
         this.socket = socket;
+    }
+
+    /** Returns a client for one thread that stays with the current process, even after a reload. */
+    HaproxyApi pin() throws IOException {
+        HaproxyApi api = new HaproxyApi(socket);
+        api.pinned = SocketChannel.open(StandardProtocolFamily.UNIX);
+        try {
+            api.expectSilence("prompt");
+            api.expectSilence("set timeout cli 86400");
+            return api;
+        } catch (IOException e) {
+            api.unpin();
+            throw e;
+        }
+    }
+
+    void unpin() throws IOException {
+        if (pinned != null) {
+            pinned.close();
+        }
+    }
+
+    boolean hasClients() throws IOException {
+        return send("show info").lines().noneMatch("CurrConns: 0"::equals);
     }
 
     /** Returns the {@code description} of the running configuration. */
@@ -204,12 +235,33 @@ final class HaproxyApi {
         }
     }
 
+    private String sendAtPrompt(SocketChannel channel, String command) throws IOException {
+        if (!channel.isConnected()) {
+            channel.connect(UnixDomainSocketAddress.of(socket));
+        }
+        Channels.newOutputStream(channel).write((command + "\n").getBytes(StandardCharsets.UTF_8));
+        Reader reader = Channels.newReader(channel, StandardCharsets.ISO_8859_1);
+        StringBuilder response = new StringBuilder();
+        char[] buffer = new char[8192];
+        while (response.indexOf(PROMPT, response.length() - PROMPT.length()) < 0) {
+            int count = reader.read(buffer);
+            if (count < 0) {
+                throw new EOFException();
+            }
+            response.append(buffer, 0, count);
+        }
+        return response.substring(0, response.length() - PROMPT.length()).strip();
+    }
+
     private String send(String command) throws IOException {
         return send(command, TIMEOUT_SECONDS);
     }
 
     private String send(String command, int timeoutSeconds) throws IOException {
         FutureTask<String> exchange = new FutureTask<>(() -> {
+            if (pinned != null) {
+                return sendAtPrompt(pinned, command);
+            }
             try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
                 Channels.newOutputStream(channel).write((command + "\n").getBytes(StandardCharsets.UTF_8));
                 return new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8).strip();

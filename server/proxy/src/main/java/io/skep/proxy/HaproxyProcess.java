@@ -45,7 +45,7 @@ final class HaproxyProcess {
     }
 
     /** A pid may have been reused, and a process in a container may have the same arguments. */
-    private boolean isOurs(long pid) {
+    boolean isOurs(long pid) {
         Path process = Path.of("/proc", Long.toString(pid));
         try {
             return Files.readString(process.resolve("cmdline"), StandardCharsets.ISO_8859_1)

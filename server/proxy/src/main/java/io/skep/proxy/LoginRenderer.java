@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Renders the login in front of apps. A route's key is {@code HOST/PATH/}.
@@ -23,10 +24,15 @@ import java.util.stream.Collectors;
  *   <li>{@code login-users.map}: the set of {@code ROUTE:USER}, {@code ROUTE:*} and {@code ROUTE::lan}
  *   <li>{@code login-hosts.map}: the set of names whose routes differ in their logins
  *   <li>{@code login-paths.map}: their routes' keys in lower case, to the same if there is a login
+ *   <li>{@code login-apps.map}, {@code login-siblings.map}: see {@link LoginSiblings}
+ *   <li>{@code login-streams.map}, {@code login-uses.map}, {@code login-visits.map}: HAProxy fills these itself
  * </ul>
  */
 final class LoginRenderer {
     private static final String RULES = HaproxyDraft.resource("login.cfg");
+    private static final String PUBLIC_RULES = HaproxyDraft.resource("login-public.cfg");
+    private static final Map<String, String> PAGES = Stream.of("login-worker.js", "login-siblings.html")
+            .collect(Collectors.toMap(name -> name, HaproxyDraft::resource));
     private static final String PRESENT = "-";
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -54,7 +60,12 @@ final class LoginRenderer {
             addCredentials(draft, config.getLogins());
             draft.map("login-users.map", users(routes));
             addPaths(draft, routes);
-            draft.file(LoginStreams.MAP, "");
+            LoginSiblings.addTo(draft, routes);
+            PAGES.forEach(draft::file);
+            List.of(LoginStreams.MAP, LoginMonitor.MAP, "login-visits.map").forEach(map -> draft.file(map, ""));
+        }
+        if (config.getSettings().getLoginPublic()) {
+            draft.add(HaproxyDraft.Section.FRONTEND, PUBLIC_RULES);
         }
     }
 
@@ -78,9 +89,8 @@ final class LoginRenderer {
                 .forEach(token -> tokens.put(id(token), token.getUser()));
         draft.map("login-sessions.map", sessions);
         draft.map("login-tokens.map", tokens);
-        draft.map(
-                "login-site.map",
-                logins.getDashboardOrigin().isEmpty() ? Map.of() : Map.of("origin", logins.getDashboardOrigin()));
+        String url = logins.getDashboardOrigin() + (logins.getAppInQuery() ? "/login.html?app=" : "/login.html#app=");
+        draft.map("login-page.map", logins.getDashboardOrigin().isEmpty() ? Map.of() : Map.of("url", url));
     }
 
     private static Map<String, String> users(List<ProxyRoute> routes) {

@@ -10,6 +10,7 @@ import io.skep.network.dns.LanClients;
 import io.skep.network.service.ProxyBackend;
 import io.skep.network.service.ProxyTargets;
 import io.skep.wire.BackendFailure;
+import io.skep.wire.LoginUse;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyLogins;
 import io.skep.wire.ProxyRoute;
@@ -177,6 +178,16 @@ public final class NodeProxy implements AutoCloseable {
                 .map(last -> last.config().getLogins());
     }
 
+    /** Returns the last uses of sessions and tokens here. */
+    public List<LoginUse> loginUses() {
+        return haproxy.logins().uses();
+    }
+
+    /** Sets the listener for changes of {@link #loginUses}. It must not block. */
+    public void setLoginListener(Runnable changed) {
+        haproxy.logins().setListener(changed);
+    }
+
     public boolean logsRequests() {
         return desired.getSettings().getRequestLog();
     }
@@ -255,6 +266,7 @@ public final class NodeProxy implements AutoCloseable {
             LOG.debug("proxy: supervisor stopped");
         } finally {
             sampler.interrupt();
+            haproxy.logins().releaseAll();
         }
     }
 
@@ -267,7 +279,8 @@ public final class NodeProxy implements AutoCloseable {
     }
 
     private void awaitChange() throws InterruptedException {
-        long end = System.nanoTime() + FULL_CHECK.toNanos();
+        long end =
+                System.nanoTime() + haproxy.logins().checkInterval(FULL_CHECK).toNanos();
         while (wakes.poll(PROCESS_CHECK.toMillis(), TimeUnit.MILLISECONDS) == null && System.nanoTime() - end < 0) {
             if (process.pid().isEmpty()) {
                 LOG.warn("proxy: HAProxy has exited, restarting it");
@@ -357,7 +370,7 @@ public final class NodeProxy implements AutoCloseable {
             host = host.withUnusableTls(tlsCheck.unusable(binary.get(), routes, host, problems::add));
             haproxy.apply(binary.get(), ProxyRenderer.render(forThisHost(config, problems::add), backends, host))
                     .forEach((certificate, reason) -> problems.add(ProxyConditions.rejected(certificate, reason)));
-            new LoginStreams(directory).closeRevoked(config, Instant.now());
+            haproxy.logins().check(config, Instant.now());
         }
         return problems;
     }

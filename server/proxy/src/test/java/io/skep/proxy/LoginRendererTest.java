@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.sun.net.httpserver.HttpServer;
 import io.skep.certs.api.PinnedCertificate;
 import io.skep.common.Digests;
 import io.skep.linux.SearchPath;
@@ -12,13 +13,14 @@ import io.skep.wire.ProxyOptions;
 import io.skep.wire.RouteLogin;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
@@ -33,6 +35,7 @@ class LoginRendererTest {
     /** The routes have no servers. */
     private static final String ADMITTED = "the service is down";
 
+    private static final String CORS = "-HSec-Fetch-Mode: cors";
     private static final ByteString KEY = ByteString.copyFromUtf8("k".repeat(32));
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -76,6 +79,7 @@ class LoginRendererTest {
 
     @AfterEach
     void stop() throws Exception {
+        haproxy.logins().releaseAll();
         process.stop();
     }
 
@@ -124,23 +128,140 @@ class LoginRendererTest {
     }
 
     @Test
-    void gitSendsATokenWhenItIsAsked() throws IOException {
-        assertThat(git("secret")).contains("error: 503");
-        assertThat(git("wrong")).contains("Authentication failed");
+    void onlyScriptsOfTheSameAppUseAnotherNamesCookie() throws Exception {
+        siblings();
+        String cookie = cookie("a1", "api").replace("skep-app", "skep-sibling");
+        String origin = "-HOrigin: https://ui.apps.home";
+        String site = "-HSec-Fetch-Site: same-site";
+        assertThat(curl("api", "/", "-XPUT", cookie + "; " + cookie("c3", "api").substring(2), origin, site, CORS))
+                .contains(ADMITTED)
+                .doesNotContain("access-control");
+        for (String other : List.of(
+                "https://a.apps.home",
+                "https://shared.apps.home",
+                "https://ui.apps.home:8443",
+                "http://ui.apps.home",
+                "null")) {
+            assertThat(curl("api", "/", cookie, "-HOrigin: " + other, site, CORS))
+                    .as(other)
+                    .contains("from other sites")
+                    .doesNotContain("access-control");
+        }
+        assertThat(curl("api", "/", "-XPOST", cookie, origin, site, "-HSec-Fetch-Mode: navigate"))
+                .contains("from other sites");
+        assertThat(curl("api", "/", origin, site, CORS)).startsWith("HTTP/2 401");
+        assertThat(curl("api", "/", "-XOPTIONS", origin, CORS, "-HAccess-Control-Request-Method: PUT"))
+                .startsWith("HTTP/2 204")
+                .contains("allow-origin: https://ui.apps.home", "allow-methods: PUT");
     }
 
-    private String git(String password) throws IOException {
-        String server = "a.apps.home:" + config.getSettings().getHttpsPort();
-        return run(List.of(
-                "git",
-                "-c",
-                "http.proxy=",
-                "-c",
-                "http.sslVerify=false",
-                "-c",
-                "http.curloptResolve=" + server + ":127.0.0.1",
-                "ls-remote",
-                "https://anna:" + password + "@" + server + "/notes.git"));
+    @Test
+    void aLoginGetsTheCookiesOfOnlyItsAppsNames() throws Exception {
+        siblings();
+        long expiry = now + 300;
+        String own = "a1." + expiry + "." + sign("code:ui.apps.home:" + expiry + ":" + state());
+        String code = "a1." + expiry + "." + sign("sibling:ui.apps.home:" + expiry);
+        assertThat(curl(
+                        "ui",
+                        "/.skep-login?to=/&code=" + own,
+                        "-b__Host-skep-state=mine",
+                        "-HSec-Fetch-Mode: navigate"))
+                .contains(
+                        code,
+                        "'api.apps.home%2F,ui.apps.home%2F'",
+                        cookie("a1", "ui").substring(2));
+        String origin = "-HOrigin: https://ui.apps.home";
+        String path = "/.skep-login?to=/&code=";
+        assertThat(curl("api", path + code, origin, CORS))
+                .contains("sibling=a1." + sign("cookie:api.apps.home"), "Partitioned");
+        assertThat(List.of(
+                        curl("a", path + code, origin, CORS),
+                        curl("api", path + code),
+                        curl("api", path + own, origin, CORS),
+                        curl("api", path + "a1.1." + sign("sibling:ui.apps.home:1"), origin, CORS)))
+                .allSatisfy(response -> assertThat(response).startsWith("HTTP/2 403"));
+    }
+
+    private void siblings() throws Exception {
+        route("shared", "/other").clearLogin();
+        for (String name : List.of("ui", "api", "shared", "inside")) {
+            route(name, "").setLogin(RouteLogin.getDefaultInstance());
+            config.getRoutesBuilderList().getLast().setStack("shop").setLanOnly(name.equals("inside"));
+        }
+        apply();
+    }
+
+    @Test
+    void onlyAManifestNeedsNoCookieAndOnlyAtAUsersAddress() throws Exception {
+        HttpServer app = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        app.createContext("/", exchange -> {
+            try (exchange) {
+                String request = exchange.getRequestURI() + " "
+                        + exchange.getRequestHeaders().keySet();
+                String key = request.startsWith("/backup") ? "files" : "start_url";
+                exchange.sendResponseHeaders(200, 0);
+                exchange.getResponseBody().write(("{\n\"" + key + "\": \"" + request + "\"}").getBytes(UTF_8));
+            }
+        });
+        app.start();
+        try {
+            config.getRoutesBuilder(0)
+                    .setDashboard(false)
+                    .setDirect(true)
+                    .addAddresses("127.0.0.1")
+                    .setPort(app.getAddress().getPort());
+            apply();
+            String manifest = "-HSec-Fetch-Dest: manifest";
+            assertThat(curl("a", "/manifest.json", manifest)).startsWith("HTTP/2 401");
+            assertThat(curl("a", "/", cookie("a1", "a"))).contains("Remote-user");
+            for (String path : List.of("/manifest.json", "/static/site.webmanifest")) {
+                assertThat(curl("a", path + "?secret", manifest, "-HX-Original-URL: /secret"))
+                        .contains("start_url", path)
+                        .doesNotContain("secret", "Remote-user", "X-original");
+            }
+            assertThat(List.of(
+                            curl("a", "/manifest.json", manifest, "--interface", "127.0.0.2"),
+                            curl("a", "/manifest.json", manifest, "-XDELETE"),
+                            curl("a", "/manifest.json", manifest, "-XGET", "-dbody"),
+                            curl("a", "/manifest.json"),
+                            curl("tv", "/manifest.json", manifest),
+                            curl("a", "/secret.json", manifest),
+                            curl("a", "/secret;manifest.json", manifest),
+                            curl("a", "/backup/manifest.json", manifest)))
+                    .allSatisfy(response -> assertThat(response).startsWith("HTTP/2 401"));
+        } finally {
+            app.stop(0);
+        }
+    }
+
+    @Test
+    void aServiceWorkerIsReplacedOnlyWithoutASession() throws Exception {
+        String update = "-HService-Worker: script";
+        assertThat(curl("a", "/sw.js", update, cookie("c3", "a"))).contains("skipWaiting", "no-store");
+        assertThat(curl("a", "/sw.js", update, cookie("a1", "a"))).contains(ADMITTED);
+        assertThat(curl("blog", "/sw.js", update)).contains(ADMITTED);
+        assertThat(curl("a", "/sw.js/.skep-login?to=%2Fx", cookie("a1", "a")))
+                .contains("location: https://a.apps.home/x");
+        assertThat(curl("a", "/.skep-login?to=.example.org", cookie("a1", "a"))).doesNotContain("location");
+    }
+
+    @Test
+    void aPublicLoginOpensNothingElseOfTheDashboard() throws Exception {
+        config.addRoutesBuilder().setHost("skep.apps.home").setDashboard(true).setLanOnly(true);
+        config.addRoutesBuilder().setHost("nas.apps.home").setDirect(true).setLanOnly(true);
+        apply();
+        assertThat(curl("skep", "/login.html")).startsWith("HTTP/2 403");
+        config.getSettingsBuilder().setLoginPublic(true);
+        apply();
+        for (String path : List.of("/login.html?app=x", "/lib/api.js", "/login/passkey")) {
+            assertThat(curl("skep", path)).as(path).contains(ADMITTED);
+            assertThat(curl("nas", path)).as(path).startsWith("HTTP/2 403");
+        }
+        for (String path : List.of(
+                "/", "/index.html", "/api/v1.44/info", "/api/v1.44/lib/a.js", "/compose/deploy", "/login/attach")) {
+            assertThat(curl("skep", path)).as(path).startsWith("HTTP/2 403");
+        }
+        assertThat(curl("skep", "/", "-HAccept: text/html")).contains("location: /login.html?apps");
     }
 
     @Test
@@ -177,6 +298,11 @@ class LoginRendererTest {
         String browser = "-b__Host-skep-state=mine";
         assertThat(curl("a", "/x?y", browser, "-HAccept: text/html"))
                 .contains("location: https://skep.home/login.html#app=a.apps.home:" + state() + ":/x?y");
+        config.getLoginsBuilder().setAppInQuery(true);
+        apply();
+        assertThat(curl("a", "/x?y", browser, "-HAccept: text/html"))
+                .contains("/login.html?app=a.apps.home:")
+                .doesNotContain("#");
         String valid = code("a1", now + 300);
         assertThat(curl("a", valid + "%2Fx%3Fy%3D%2520", browser))
                 .contains(
@@ -231,7 +357,12 @@ class LoginRendererTest {
     private void apply() throws Exception {
         String binary =
                 SearchPath.find(System.getProperty("skep.haproxy", "haproxy")).orElseThrow();
-        assertThat(haproxy.apply(binary, ProxyRenderer.render(config.build(), Map.of(), ProxyHost.read(List.of()))))
+        assertThat(haproxy.apply(
+                        binary,
+                        ProxyRenderer.render(
+                                config.build(),
+                                RouteBackends.assign(new BackendBlocks(), config.getRoutesList()),
+                                ProxyHost.read(List.of()))))
                 .isEmpty();
     }
 

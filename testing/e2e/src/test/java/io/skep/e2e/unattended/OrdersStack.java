@@ -1,5 +1,6 @@
 package io.skep.e2e.unattended;
 
+import io.skep.e2e.lab.PostgresFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.JsonView;
@@ -43,7 +44,7 @@ final class OrdersStack implements AutoCloseable {
     /** Deploys version 1. After that, only the webhook triggers a poll. */
     void follow() throws IOException {
         Lab lab = cluster.lab();
-        registry.push(lab.image("orders:1", postgresFiles()), "orders:1");
+        registry.push(lab.image("orders:1", PostgresFiles.list()), "orders:1");
         for (LabHost host : lab.hosts()) {
             registry.trustOn(host);
         }
@@ -58,25 +59,6 @@ final class OrdersStack implements AutoCloseable {
         awaitDeployment(commit, "succeeded");
         webhookPath = get(manager, "/skep/followed-stacks/orders").text("WebhookPath");
         awaitVersion(1);
-    }
-
-    /** Returns the parts of this machine's PostgreSQL that the stack needs. */
-    private static List<String> postgresFiles() throws IOException {
-        try (Stream<Path> versions = Files.list(Path.of("/usr/lib/postgresql"))) {
-            Path home = versions.filter(each -> Files.exists(each.resolve("bin/postgres")))
-                    .max(Comparator.naturalOrder())
-                    .orElseThrow();
-            return Stream.concat(
-                            Stream.of(
-                                            "bin/postgres",
-                                            "bin/initdb",
-                                            "bin/psql",
-                                            "lib/plpgsql.so",
-                                            "lib/dict_snowball.so")
-                                    .map(file -> home + "/" + file),
-                            Stream.of("/usr/share/postgresql/" + home.getFileName()))
-                    .toList();
-        }
     }
 
     /** Pushes a version, calls the webhook, and returns the commit. */

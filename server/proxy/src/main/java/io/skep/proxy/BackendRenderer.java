@@ -58,6 +58,10 @@ final class BackendRenderer {
             http-request set-dst-port var(txn.address),field(2,/)
             """;
 
+    private static final String TLS_UNAVAILABLE = """
+            http-error status 503 content-type text/plain string "503 Service Unavailable: the proxy got no TLS connection to the service; for the cause, see skep proxy status\\n"
+            """;
+
     private static final List<ProxyRoute> ALWAYS = List.of(
             ProxyRoute.getDefaultInstance(),
             ProxyRoute.newBuilder().setDirect(true).build(),
@@ -79,6 +83,7 @@ final class BackendRenderer {
             draft.add(
                     HaproxyDraft.Section.BACKENDS,
                     TEMPLATE.replace("@VARIANT@", variant)
+                            .replace("@UNAVAILABLE@\n", tls ? TLS_UNAVAILABLE.indent(2) : "")
                             .replace("@DESTINATION@\n", destination(route).indent(2))
                             .replace("@HTTP2@", tls ? "alpn h2 proto h2" : "proto h2")
                             .replace(
@@ -94,6 +99,7 @@ final class BackendRenderer {
                                                     : "")));
         });
         addAddresses(draft, config, backends);
+        DeviceRenderer.addTo(draft, config);
     }
 
     static String variant(ProxyRoute route) {
@@ -101,6 +107,7 @@ final class BackendRenderer {
         BackendTls tls = options.getTls();
         return (route.getDirect() ? "direct" : "mesh")
                 + (options.getSticky() ? "-sticky" : "")
+                + (tls.getLegacy() ? "-legacy" : "")
                 + (options.hasTls()
                         ? "-" + HaproxySetup.hash(tls.getUnverified() + " " + tls.getName() + " " + tls.getTrustedPem())
                         : "");
@@ -109,7 +116,7 @@ final class BackendRenderer {
     private static String destination(ProxyRoute route) {
         boolean sticky = route.getOptions().getSticky();
         if (route.getDirect()) {
-            return (sticky ? CLIENT_SLOT : RANDOM_SLOT) + ADDRESS_OF_SLOT;
+            return (sticky ? CLIENT_SLOT : RANDOM_SLOT) + ADDRESS_OF_SLOT + DeviceRenderer.RULES;
         }
         return sticky ? CLIENT_SLOT + TASK_OF_SLOT : ANY_TASK;
     }
@@ -124,7 +131,8 @@ final class BackendRenderer {
     static String tls(BackendTls tls, String publicCas, BiConsumer<String, String> files) {
         String sni = tls.getName().isEmpty() ? "" : " sni str(" + tls.getName() + ")";
         // One server stands for many backends, which must not be offered each other's sessions.
-        String ssl = "ssl no-ssl-reuse" + sni;
+        String ssl =
+                "ssl no-ssl-reuse" + sni + (tls.getLegacy() ? " ssl-min-ver TLSv1.0 ciphers DEFAULT:@SECLEVEL=0" : "");
         if (tls.getUnverified()) {
             return ssl + " verify none";
         }

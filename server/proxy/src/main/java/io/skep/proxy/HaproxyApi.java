@@ -10,6 +10,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -81,6 +82,15 @@ final class HaproxyApi {
                 .map(line -> line.substring(prefix.length()))
                 .findFirst()
                 .orElse("");
+    }
+
+    /** Returns the state of the only server's health check, such as {@code L6OK}. A running check starts with *. */
+    String checkStatus() throws IOException {
+        List<List<String>> rows = expect("show stat -1 4 -1", "check_status")
+                .lines()
+                .map(line -> List.of(line.split(",", -1)))
+                .toList();
+        return rows.getLast().get(rows.getFirst().indexOf("check_status"));
     }
 
     /** Returns the files of the loaded maps. */

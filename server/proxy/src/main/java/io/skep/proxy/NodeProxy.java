@@ -78,6 +78,7 @@ public final class NodeProxy implements AutoCloseable {
     private final BlockingQueue<Boolean> wakes = new ArrayBlockingQueue<>(1);
     private final DeviceAddresses devices = new DeviceAddresses(() -> wakes.offer(true));
     private final BackendTlsCheck tlsCheck;
+    private final DeviceCheck deviceCheck;
 
     private volatile ProxyConfig desired = OFF;
     private volatile Supplier<List<InetAddress>> lanAddresses = List::of;
@@ -116,6 +117,7 @@ public final class NodeProxy implements AutoCloseable {
         this.haproxy = new Haproxy(directory, process);
         this.watchdog = new HaproxyWatchdog(directory, process);
         this.tlsCheck = new BackendTlsCheck(directory);
+        this.deviceCheck = new DeviceCheck(directory, conditions);
         this.monitor = new BackendMonitor(directory, targets);
     }
 
@@ -337,6 +339,7 @@ public final class NodeProxy implements AutoCloseable {
 
     private void remove() throws IOException, InterruptedException {
         process.stop();
+        deviceCheck.stop();
         stored = OFF;
         AtomicFiles.deleteTree(directory);
         mesh.accept(Map.of());
@@ -368,9 +371,11 @@ public final class NodeProxy implements AutoCloseable {
         if (problems.isEmpty()) {
             ProxyHost host = ProxyHost.read(LanClients.subnets(lanClients, lanAddresses.get()));
             host = host.withUnusableTls(tlsCheck.unusable(binary.get(), routes, host, problems::add));
-            haproxy.apply(binary.get(), ProxyRenderer.render(forThisHost(config, problems::add), backends, host))
+            ProxyConfig local = forThisHost(config, problems::add);
+            haproxy.apply(binary.get(), ProxyRenderer.render(local, backends, host))
                     .forEach((certificate, reason) -> problems.add(ProxyConditions.rejected(certificate, reason)));
             haproxy.logins().check(config, Instant.now());
+            deviceCheck.update(binary.get(), local.getRoutesList(), host);
         }
         return problems;
     }

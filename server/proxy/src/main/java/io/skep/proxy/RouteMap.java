@@ -55,6 +55,7 @@ final class RouteMap {
         ProxyOptions options = route.getOptions();
         return ProxySyntax.isHostPattern(route.getHost())
                 && ProxySyntax.isPath(route.getPath())
+                && (options.getHostHeader().isEmpty() || ProxySyntax.isAuthority(options.getHostHeader()))
                 && (options.getRedirect().isEmpty() || ProxySyntax.isRedirect(options.getRedirect()))
                 && (options.getTls().getName().isEmpty()
                         || ProxySyntax.isDomain(options.getTls().getName()));

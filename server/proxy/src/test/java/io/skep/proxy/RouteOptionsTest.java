@@ -45,6 +45,11 @@ class RouteOptionsTest {
               bind 127.0.0.1:@PLAIN@,127.0.0.2:@PLAIN@
               bind 127.0.0.1:@PINNED@ ssl crt own.pem
               bind 127.0.0.1:@ISSUED@ ssl crt issued.pem
+              bind 127.0.0.2:@PINNED@ ssl crt issued.pem strict-sni
+              bind 127.0.0.3:@PINNED@ ssl crt own.pem force-tlsv10 ciphers DEFAULT:@SECLEVEL=0
+              http-request redirect location %[hdr(to)] if { hdr(to) -m found }
+              http-request deny if { path_beg /strict } !{ hdr(host) -m beg 127.0.0.1: }
+              http-request return content-type text/plain lf-string "%[hdr(origin)] %[hdr(referer)] " hdr Set-Cookie "a=1; Domain=127.0.0.1; Path=/" if { path_beg /strict }
               http-request return content-type text/plain string many if { path /many }
               http-request return content-type text/plain lf-string "at=%[dst] uri=%[pathq] client=%[hdr(x-forwarded-for)] proto=%[hdr(x-forwarded-proto)] prefix=%[hdr(x-forwarded-prefix)] "
             """ + "  http-after-response add-header X-Many 1 if { res.hdr_val(content-length) eq 4 }\n".repeat(300);
@@ -196,6 +201,101 @@ class RouteOptionsTest {
         assertThat(curl("https://lines.home")).endsWith("404");
         assertThat(conditions.all()).hasSize(2);
         assertThat(conditions.all().toString()).contains("backend of damaged.home", "leads back to the proxy");
+    }
+
+    @Test
+    void keepsADevicesRedirectsUnderItsName() throws Exception {
+        device("nas.home", "", "http://127.0.0.1", plain);
+        device("all.home", "/nas", "http://localhost", plain)
+                .getOptionsBuilder()
+                .setStripPath(true);
+        apply();
+        String own = "127.0.0.1:" + plain;
+
+        assertThat(redirected("https://nas.home", "http://" + own + "/a?b#c")).isEqualTo("https://nas.home/a?b#c");
+        assertThat(redirected("https://nas.home:8443/a", "//" + own)).isEqualTo("https://nas.home:8443/");
+        assertThat(redirected("https://nas.home", "HTTP://nas.home:" + plain + "?a"))
+                .isEqualTo("https://nas.home/?a");
+        assertThat(redirected("https://all.home/nas", "http://" + own + "/a")).isEqualTo("https://all.home/nas/a");
+        assertThat(curl("https://nas.home/a", "-dform", "-HTo: http://" + own + "/a", "-w%{redirect_url}"))
+                .isEqualTo("https://nas.home/a");
+        for (String other : List.of("http://127.0.0.1:1/a", "https://login.test/?to=http://" + own)) {
+            assertThat(redirected("https://nas.home", other)).isEqualTo(other);
+        }
+    }
+
+    @Test
+    void namesTheSettingsThatDevicesNeed() throws Exception {
+        BackendTls.Builder sni = device("nas.test", "", "https://127.0.0.2", pinned)
+                .getOptionsBuilder()
+                .getTlsBuilder()
+                .setTrustedPem(read("ca.pem"));
+        BackendTls.Builder old = device("old.home", "", "https://127.0.0.3", pinned)
+                .getOptionsBuilder()
+                .getTlsBuilder()
+                .setTrustedPem(read("own.pem"));
+        device("twin.home", "", "https://127.0.0.1", pinned)
+                .getOptionsBuilder()
+                .getTlsBuilder()
+                .setTrustedPem(read("twin.pem"));
+        ProxyRoute.Builder strict = device("router.home", "/strict", "http://127.0.0.1", plain);
+        device("idle.home", "/strict", "http://127.0.0.1", plain);
+        device("secure.home", "", "http://127.0.0.1", pinned);
+        device("loop.home", "", "http://127.0.0.1", plain);
+        device("upgrade.home", "", "http://127.0.0.1", plain);
+        apply();
+        String own = "127.0.0.1:" + plain;
+        assertThat(curl("https://router.home/strict")).endsWith("403");
+        assertThat(curl("https://secure.home", "--http1.1")).endsWith("502");
+        assertThat(redirected("https://loop.home/a", "http://" + own + "/a")).contains(own);
+        assertThat(redirected("https://upgrade.home", "https://127.0.0.1:1/a")).isEqualTo("https://127.0.0.1:1/a");
+        // Any change makes the proxy read what HAProxy has seen.
+        config.addLocalNames("a.home");
+        apply();
+
+        assertThat(awaitFixes(7))
+                .containsExactlyInAnyOrder(
+                        "nas.test: --tls-name nas.test",
+                        "old.home: --tls-legacy",
+                        "twin.home: --tls FILE for a valid certificate",
+                        "router.home/strict: --host-header " + own,
+                        "secure.home: an https:// URL and --tls",
+                        "loop.home: --host-header " + own,
+                        "upgrade.home: its https:// URL and --tls");
+
+        sni.setName("nas.test");
+        old.setLegacy(true);
+        strict.getOptionsBuilder().setHostHeader(own);
+        apply();
+        assertThat(curl("https://nas.test")).endsWith("200");
+        assertThat(curl("https://old.home")).endsWith("200");
+        assertThat(curl("https://router.home/strict", "-i", "-HOrigin: https://router.home", "-ehttps://router.home/a"))
+                .contains("http://" + own + " http://" + own + "/a ", "set-cookie: a=1; Path=/");
+        assertThat(curl("https://router.home/strict", "-HOrigin: https://a.test", "-ehttps://router.home.test/"))
+                .startsWith("https://a.test https://router.home.test/ ");
+        assertThat(awaitFixes(4)).hasSize(4);
+    }
+
+    private List<String> awaitFixes(int count) {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (conditions.all().size() != count && System.nanoTime() - end < 0) {
+            LockSupport.parkNanos(50_000_000);
+        }
+        return conditions.all().stream()
+                .map(each -> each.condition().subject() + ": "
+                        + each.condition().fix().replaceFirst(".* with ", ""))
+                .toList();
+    }
+
+    private ProxyRoute.Builder device(String host, String path, String url, int port) {
+        return route(host, path)
+                .setUrl(url + ":" + port)
+                .setAddresses(0, url.substring(url.indexOf("//") + 2))
+                .setPort(port);
+    }
+
+    private String redirected(String url, String target) throws IOException {
+        return curl(url, "-HTo: " + target, "-w%{redirect_url}");
     }
 
     @Test

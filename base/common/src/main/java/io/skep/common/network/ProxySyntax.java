@@ -58,6 +58,11 @@ public final class ProxySyntax {
         return source.contains("/") ? source : source + (source.contains(":") ? "/128" : "/32");
     }
 
+    /** Returns whether a text is a name or an address in lower case, with an optional port. */
+    public static boolean isAuthority(String text) {
+        return text.length() <= LENGTH_MAX && text.matches("([a-z0-9][a-z0-9._-]*|\\[[0-9a-f:.]+])(:[0-9]{1,5})?");
+    }
+
     public static boolean isHeader(String name) {
         return HEADER.matcher(name).matches();
     }

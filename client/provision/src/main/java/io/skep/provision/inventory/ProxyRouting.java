@@ -28,8 +28,17 @@ public record ProxyRouting(
         @Nullable List<DeviceRoute> routes) {
     static final ProxyRouting NONE = new ProxyRouting(null, null, null, null);
 
-    private static final List<String> ROUTE_KEYS =
-            List.of("url", "access", "options", "redirect", "tls", "tls-name", "login", "login-exempt");
+    private static final List<String> ROUTE_KEYS = List.of(
+            "url",
+            "access",
+            "options",
+            "redirect",
+            "tls",
+            "tls-name",
+            "tls-legacy",
+            "host-header",
+            "login",
+            "login-exempt");
 
     static ProxyRouting parse(YamlValue.Mapping proxy) throws YamlException {
         YamlValue outside = proxy.get("outside-port");

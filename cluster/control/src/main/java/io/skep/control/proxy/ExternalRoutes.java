@@ -12,16 +12,21 @@ import io.skep.wire.ProxyRule;
 import io.skep.wire.Service;
 import io.skep.wire.UpdateProxy;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Validates administrators' routes to devices outside the cluster. Their settings are those of a service's labels. */
+/** Validates administrators' routes to devices outside the cluster. Most settings are those of a service's labels. */
 final class ExternalRoutes {
+    static final String HOST_HEADER = "host-header";
+    static final String TLS_LEGACY = "tls-legacy";
+
     private static final int ROUTES_MAX = 100;
     private static final int SETTING_LENGTH_MAX = 16_384;
 
@@ -30,7 +35,8 @@ final class ExternalRoutes {
 
     private static final Pattern TARGET =
             Pattern.compile("(?i)(?<scheme>https?)://(?<host>[a-z0-9.-]+|\\[[0-9a-f:.]+])(:(?<port>[0-9]+))?/?");
-    private static final List<String> SETTINGS = RouteValues.KEYS.stream()
+    private static final List<String> SETTINGS = Stream.concat(
+                    RouteValues.KEYS.stream(), Stream.of(HOST_HEADER, TLS_LEGACY))
             .filter(key -> !Set.of("host", "path", "port").contains(key))
             .toList();
 
@@ -105,7 +111,32 @@ final class ExternalRoutes {
                             ? "an https:// URL needs the setting tls (--tls): the device's self-signed certificate or its CA, public, or unverified"
                             : "the setting tls needs an https:// URL"));
         }
-        return given.toBuilder().setName(name).setRule(rule).build();
+        return given.toBuilder()
+                .setName(name)
+                .setRule(withDeviceSettings(rule, values, errors))
+                .build();
+    }
+
+    private static ProxyRule withDeviceSettings(
+            ProxyRule parsed, Map<String, String> values, RouteValues.Errors errors) {
+        ProxyRule.Builder rule = parsed.toBuilder();
+        String header = values.getOrDefault(HOST_HEADER, "").toLowerCase(Locale.ROOT);
+        if (!header.isEmpty()) {
+            if (!ProxySyntax.isAuthority(header)) {
+                throw errors.invalid(
+                        HOST_HEADER,
+                        header,
+                        "expected a name or an address with an optional port, such as 192.168.1.5:5000");
+            }
+            rule.getOptionsBuilder().setHostHeader(header);
+        }
+        String legacy = values.getOrDefault(TLS_LEGACY, "false");
+        if (legacy.equalsIgnoreCase("true") && parsed.getOptions().hasTls()) {
+            rule.getOptionsBuilder().getTlsBuilder().setLegacy(true);
+        } else if (!legacy.equalsIgnoreCase("false")) {
+            throw errors.invalid(TLS_LEGACY, legacy, "expected false, or true with an https:// URL");
+        }
+        return rule.build();
     }
 
     private static @Nullable Target target(String url) {

@@ -175,9 +175,17 @@ class FilesAndUsageTest {
     void onlyTheStacksOperatorsHaveAccess() throws IOException {
         SocketApi operator = user("otto", "operator", "shop");
         // The service has a bind mount, so cp is denied too.
-        assertThat(List.of(status(operator, FILES), status(operator, FILES + "/restore"))).containsOnly(403);
+        assertThat(List.of(status(operator, FILES), status(operator, FILES + "/restore")))
+                .containsOnly(403);
         assertThat(status(operator, FILES.replace(DATA, bindName()))).isEqualTo(403);
-        manager.skep("access", "grant", "socket:otto", "operator", "--stack=shop", "--allow=mount:" + lab.state().resolve("disk")).expect();
+        manager.skep(
+                        "access",
+                        "grant",
+                        "socket:otto",
+                        "operator",
+                        "--stack=shop",
+                        "--allow=mount:" + lab.state().resolve("disk"))
+                .expect();
         SocketApi viewer = user("vera", "viewer", "shop");
         SocketApi stranger = user("bert", "operator", "blog");
         for (String path :
@@ -189,7 +197,9 @@ class FilesAndUsageTest {
         String former = FILES.replace(DATA, restore(DATA, "many/7")) + "/content";
         assertThat(List.of(status(operator, former), status(viewer, former), status(stranger, former)))
                 .containsExactly(200, 403, 404);
-        assertThat(status(operator, FILES.replace(DATA, bindName()))).as("the bind lacks this path").isEqualTo(404);
+        assertThat(status(operator, FILES.replace(DATA, bindName())))
+                .as("the bind lacks this path")
+                .isEqualTo(404);
         assertThat(manager.skep("access", "log", "--user=socket:otto").expect())
                 .containsPattern("files/content.*shop_data --path many/7")
                 .containsPattern("files/restore.*shop_data --path many/7");

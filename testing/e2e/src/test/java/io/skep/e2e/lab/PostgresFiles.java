@@ -1,15 +1,15 @@
 package io.skep.e2e.lab;
 
-import java.util.stream.Stream;
-import java.nio.file.Path;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.nio.file.Files;
+import java.util.stream.Stream;
 
 /** The parts of this machine's PostgreSQL that an image needs. */
 public final class PostgresFiles {
- private PostgresFiles() {}
+    private PostgresFiles() {}
 
     public static List<String> list() throws IOException {
         try (Stream<Path> versions = Files.list(Path.of("/usr/lib/postgresql"))) {
@@ -28,5 +28,4 @@ public final class PostgresFiles {
                     .toList();
         }
     }
-
 }

@@ -1,6 +1,5 @@
 package io.skep.e2e.unattended;
 
-import io.skep.e2e.lab.PostgresFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.JsonView;
@@ -8,6 +7,7 @@ import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabTlsRegistry;
+import io.skep.e2e.lab.PostgresFiles;
 import io.skep.e2e.lab.Shell;
 import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
@@ -16,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 

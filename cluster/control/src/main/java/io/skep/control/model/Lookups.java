@@ -18,6 +18,8 @@ import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.Version;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves object references in the cluster state for commands and control loops. */
@@ -118,6 +120,18 @@ public final class Lookups {
     /** Returns whether a service uses the routing mesh. */
     public static boolean needsIngress(ServiceSpec spec) {
         return hasIngressPorts(spec.getEndpoint()) || hasUnlistedPorts(spec.getTask());
+    }
+
+    /** Returns the names of a service's networks on which LAN clients reach all ports of its tasks. */
+    public static List<String> lanNetworks(ClusterState state, ServiceSpec spec) {
+        return networksOf(spec).stream()
+                .flatMap(config -> Stream.ofNullable(network(state, config.getTarget())))
+                .map(Network::getSpec)
+                .filter(network -> network.getAnnotations().getName().equals("host")
+                        || Set.of("macvlan", "ipvlan")
+                                .contains(network.getDriverConfig().getName()))
+                .map(network -> network.getAnnotations().getName())
+                .toList();
     }
 
     /** Returns whether the routing mesh carries ports that are in no endpoint: {@link BoundPorts}, or the proxy's. */

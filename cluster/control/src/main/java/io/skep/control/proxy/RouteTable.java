@@ -17,6 +17,7 @@ import io.skep.wire.ProxySpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -56,7 +57,11 @@ public final class RouteTable {
     }
 
     public static RouteTable of(ClusterState state) {
-        ProxySettings settings = settings(state);
+        return of(state, settings(state), state.services().values());
+    }
+
+    /** Returns the routes that a cluster would have with these settings and services. */
+    public static RouteTable of(ClusterState state, ProxySettings settings, Collection<Service> services) {
         Cluster cluster = state.cluster();
         RouteTable table = new RouteTable(
                 settings,
@@ -74,7 +79,7 @@ public final class RouteTable {
         for (ExternalRoute external : settings.getExternalRoutesList()) {
             table.add(external.getRule(), ExternalRoutes.backend(external));
         }
-        state.services().values().stream()
+        services.stream()
                 .filter(service -> service.getSpec().hasProxy())
                 .sorted(PRECEDENCE)
                 .forEach(table::addRoutesOf);

@@ -36,6 +36,11 @@ public enum ErrorCode {
     JOIN_PENDING,
     /** Another operation is at work on the same data. Repeat the request when that has ended. */
     BUSY,
+    /**
+     * The request has the header {@code Skep-Refuse-Widening}, and would open something that is restricted. The message
+     * has a line for each address. To make the change, repeat the request without the header.
+     */
+    WIDENS_ACCESS,
     /** A code of a newer release. */
     UNKNOWN;
 

@@ -44,6 +44,8 @@ public class ApiClient implements AutoCloseable {
     private final Decoder decoder;
     private @Nullable EngineConnection idle;
     private long idleSinceNanos;
+    /** The warnings that the user has accepted last. */
+    private List<String> accepted = List.of();
 
     public ApiClient(EngineConnection.Dialer dialer, Limits limits, Decoder decoder) {
         this.dialer = dialer;
@@ -142,9 +144,71 @@ public class ApiClient implements AutoCloseable {
     /** Sends a request and returns the response body unparsed. */
     public synchronized byte[] download(ApiRequest request) throws IOException {
         EngineConnection connection = takeConnection();
+        return exchangeWithConsent(connection, request, connection.wideningConsent());
+    }
+
+    /** Sends a request, and asks this consent in place of the connection's if it widens access. */
+    public synchronized void sendWithConsent(ApiRequest request, WideningConsent consent) throws IOException {
+        var _ = exchangeWithConsent(takeConnection(), request, consent);
+    }
+
+    /** Returns false, with nothing changed, if the request would widen access. */
+    public synchronized boolean sendUnlessWidening(ApiRequest request) throws IOException {
+        try {
+            var _ = exchange(takeConnection(), request, true);
+            return true;
+        } catch (ApiStatusException e) {
+            if (e.code() != ErrorCode.WIDENS_ACCESS) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** Asks the user about the widenings that a dry run has found, before the first of several requests. */
+    public synchronized void confirmWidenings(List<String> warnings) throws IOException {
+        if (!warnings.isEmpty()) {
+            try (EngineConnection connection = takeConnection()) {
+                confirm(connection.wideningConsent(), warnings);
+            }
+        }
+    }
+
+    /** Returns the daemon's messages without the widenings that the user has already seen. */
+    public synchronized List<String> withoutConfirmed(List<String> messages) {
+        return messages.stream()
+                .filter(message -> accepted.stream().noneMatch(message::endsWith))
+                .toList();
+    }
+
+    private void confirm(@Nullable WideningConsent consent, List<String> warnings) throws IOException {
+        if (consent == null || accepted.containsAll(warnings)) {
+            return;
+        }
+        if (!consent.accepts(warnings)) {
+            throw new ApiStatusException(409, ErrorCode.WIDENS_ACCESS, "not confirmed, and access stays as it is");
+        }
+        accepted = warnings;
+    }
+
+    private byte[] exchangeWithConsent(
+            EngineConnection connection, ApiRequest request, @Nullable WideningConsent consent) throws IOException {
+        try {
+            return exchange(connection, request, consent != null);
+        } catch (ApiStatusException e) {
+            if (e.code() != ErrorCode.WIDENS_ACCESS) {
+                throw e;
+            }
+            confirm(consent, String.valueOf(e.getMessage()).lines().toList());
+            return exchange(takeConnection(), request, false);
+        }
+    }
+
+    private byte[] exchange(EngineConnection connection, ApiRequest request, boolean refuseWidening)
+            throws IOException {
         Duration timeout = request.timeout() != null ? request.timeout() : limits.timeout();
         try {
-            Response response = receive(connection, timeout, () -> request.sendOn(connection));
+            Response response = receive(connection, timeout, () -> request.sendOn(connection, refuseWidening));
             while (response.exchange().isWaiting()) {
                 response = receive(connection, timeout, response.exchange()::nextHead);
             }
@@ -208,7 +272,7 @@ public class ApiClient implements AutoCloseable {
      * applies.
      */
     public ApiExchange stream(EngineConnection connection, ApiRequest request) throws IOException {
-        ApiExchange exchange = request.sendOn(connection).afterWaiting();
+        ApiExchange exchange = request.sendOn(connection, false).afterWaiting();
         if (exchange.status() >= 300) {
             throw error(request, exchange.status(), exchange.readBody(limits.responseBytesMax()));
         }

@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
 import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.WaitNotices;
+import io.skep.apitypes.WideningHeader;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.json.QueryParameters;
 import java.nio.ByteBuffer;
@@ -81,7 +82,7 @@ public record ApiRequest(
         return "?filters=" + encode(JsonText.compact(filters));
     }
 
-    ApiExchange sendOn(EngineConnection connection) throws ApiExchange.UnreachableException {
+    ApiExchange sendOn(EngineConnection connection, boolean refuseWidening) throws ApiExchange.UnreachableException {
         FullHttpRequest request = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.valueOf(method), path, Unpooled.wrappedBuffer(body));
         try {
@@ -90,6 +91,9 @@ public record ApiRequest(
                 request.headers()
                         .set(HttpHeaderNames.CONTENT_TYPE, contentType)
                         .set(HttpHeaderNames.CONTENT_LENGTH, body.remaining());
+            }
+            if (refuseWidening) {
+                request.headers().set(WideningHeader.NAME, 1);
             }
             if (!registryAuth.isEmpty()) {
                 request.headers().set("X-Registry-Auth", registryAuth);

@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A raw connection to the daemon's API. */
 public interface EngineConnection extends AutoCloseable {
@@ -35,6 +36,11 @@ public interface EngineConnection extends AutoCloseable {
 
     /** Called every few seconds while a request waits in the daemon, with what it waits for. */
     default void onWait(String reason) {}
+
+    /** Returns null if the connection has no user to tell. */
+    default @Nullable WideningConsent wideningConsent() {
+        return null;
+    }
 
     /** Runs an exchange, and makes it fail by closing the connection if the timeout expires. */
     default <T> T within(Duration timeout, Exchange<T> exchange) throws IOException {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -70,12 +71,18 @@ final class GlobalOptions {
         }
     }
 
-    /** Binds the daemon clients among a command's mixins to its context. */
+    /** Binds the daemon clients among a command's mixins to its context and its option {@code --yes}. */
     static void bindClients(CommandSpec command, CommandContext terminal) {
+        OptionSpec yes = command.findOption("--yes");
+        bindClients(command, terminal, yes != null && Boolean.TRUE.equals(yes.getValue()));
+    }
+
+    private static void bindClients(CommandSpec command, CommandContext terminal, boolean confirmed) {
         if (command.userObject() instanceof DaemonClient client) {
             client.bind(terminal);
+            client.setConfirmed(confirmed);
         }
-        command.mixins().values().forEach(mixin -> bindClients(mixin, terminal));
+        command.mixins().values().forEach(mixin -> bindClients(mixin, terminal, confirmed));
     }
 
     private static void pass(String name, String value, CommandLine command) {

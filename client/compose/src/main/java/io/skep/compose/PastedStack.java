@@ -76,6 +76,7 @@ public record PastedStack(
                             service.origin().get("build"), "has no effect here; skep stack deploy builds images"));
             DeployOptions options = new DeployOptions(prune, DeployOptions.Resolve.ALWAYS, RegistryLogins.NONE);
             StackPlan plan = new StackPlanner(api, stack, options, diagnostics).plan(Map.of());
+            plan.widenings().forEach(warning -> diagnostics.warning(stack.origin(), warning));
             if (apply) {
                 new StackDeployer(api, new ClientSideEngine(api, _ -> {}), _ -> {}).apply(plan);
             }

@@ -22,6 +22,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.skep.apitypes.WideningHeader;
 import io.skep.dashboard.stack.ComposeHandler;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiStatusException;
@@ -315,6 +316,9 @@ final class BrowserConnection implements Runnable {
         String type = request.headers().get(HttpHeaderNames.CONTENT_TYPE);
         if (type != null) {
             headers.set(HttpHeaderNames.CONTENT_TYPE, type);
+        }
+        if (request.headers().contains(WideningHeader.NAME)) {
+            headers.set(WideningHeader.NAME, 1);
         }
         headers.set(HttpHeaderNames.CONTENT_LENGTH, request.content().readableBytes());
         return upstream;

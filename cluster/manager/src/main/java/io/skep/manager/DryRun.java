@@ -1,5 +1,6 @@
 package io.skep.manager;
 
+import io.skep.control.exposure.ExposureDiff;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
@@ -31,6 +32,9 @@ public interface DryRun {
     }
 
     ClusterState state();
+
+    /** Returns how the commands so far change the exposure, also by way of routes that are hidden from the caller. */
+    ExposureDiff exposure();
 
     /** Names the services that the next commands deploy together, so that HTTPS names can move among them. */
     void expectServices(List<String> names);

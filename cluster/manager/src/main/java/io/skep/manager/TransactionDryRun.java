@@ -3,6 +3,7 @@ package io.skep.manager;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
+import io.skep.control.exposure.ExposureDiff;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.MovingNames;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A dry run with the leader's command handler, in a transaction that is never proposed. */
 final class TransactionDryRun implements DryRun {
+    private final ClusterState initial;
     private final Transaction transaction;
     private final CommandHandler handler;
     private final Instant now;
@@ -39,6 +41,7 @@ final class TransactionDryRun implements DryRun {
     }
 
     TransactionDryRun(ClusterState state, Supplier<List<Member>> members, Instant now) {
+        this.initial = state;
         this.transaction = new Transaction(state, now);
         this.handler = new CommandHandler(new RandomIds(), new NodeLiveness(state, now), members);
         this.now = now;
@@ -47,6 +50,11 @@ final class TransactionDryRun implements DryRun {
     @Override
     public ClusterState state() {
         return transaction.state();
+    }
+
+    @Override
+    public ExposureDiff exposure() {
+        return ExposureDiff.between(initial, state());
     }
 
     @Override

@@ -88,6 +88,7 @@ final class DeployerProcess {
                     return new Outcome(
                             result(String.join("\n", message.strings("Messages")), false).toBuilder()
                                     .setAwaitsOwner(true)
+                                    .setWidensAccess(message.flag("WidensAccess"))
                                     .addAllLeftSources(message.strings("Sources"))
                                     .build(),
                             false);

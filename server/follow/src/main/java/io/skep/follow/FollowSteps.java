@@ -171,7 +171,7 @@ final class FollowSteps implements FollowScheduler.Steps {
                                 Map.entry("Path", settings.getPath()),
                                 Map.entry("ComposeFiles", List.copyOf(settings.getComposeFilesList())),
                                 Map.entry("Safe", !settings.getNoSafe()),
-                                Map.entry("MayLeaveData", deployment.getCommit().equals(stack.getAcceptedCommit())),
+                                Map.entry("Accepted", deployment.getCommit().equals(stack.getAcceptedCommit())),
                                 Map.entry("TimeoutSeconds", settings.getTimeoutSeconds()),
                                 Map.entry(
                                         "EnvFile",

@@ -80,7 +80,7 @@ public record FollowedStackDetails(
         FAILED,
         /** The repository cannot be read. */
         UNREACHABLE,
-        /** The latest commit would leave data behind, which the owner has not accepted. */
+        /** The latest commit would leave data behind or widen access, which the owner has not accepted. */
         WAITING,
         /** The cluster was restored to an earlier time. */
         PAUSED,
@@ -102,7 +102,7 @@ public record FollowedStackDetails(
         FAILED,
         /** It was cancelled. */
         CANCELLED,
-        /** It would leave data behind, and has changed nothing. */
+        /** It would leave data behind or widen access, and has changed nothing. */
         WAITING,
         /** A value of a newer release. */
         UNKNOWN

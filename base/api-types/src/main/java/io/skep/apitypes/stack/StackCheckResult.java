@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param olderImages by service name, a warning if a new service has an older image than the one that last used the
  *     stack's data
  * @param missingVolumes the named volumes that no service mounts yet, and that no responding Skep node has
+ * @param exposureChanges the ways into the services that change
+ * @param widenings up to 20 warnings about <a href="../guides/exposure.md">restrictions that are weakened</a>
  */
 public record StackCheckResult(
         List<Rejection> errors,
@@ -24,7 +26,9 @@ public record StackCheckResult(
         List<ChangedPath> dataChanges,
         List<String> pathsWithFiles,
         @OmitEmpty Map<String, String> olderImages,
-        @OmitEmpty List<String> missingVolumes) {
+        @OmitEmpty List<String> missingVolumes,
+        @OmitEmpty List<ExposureChange> exposureChanges,
+        @OmitEmpty List<String> widenings) {
     /**
      * An object whose request would fail.
      *

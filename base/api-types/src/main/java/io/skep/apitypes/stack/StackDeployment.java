@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param copyEndCode the same for programs
  * @param unrestoredVolumes for a rollback, the volumes whose copy was used before
  * @param changes a line for each of up to 20 changed services
+ * @param exposureChanges a line for each of up to 20 ways in that it adds, removes or changes; none if it was undone
  * @param returnsTo for a rollback, the number that it returns to
  * @param error why it failed
  * @param restartError why the restored version is not healthy
@@ -83,6 +84,7 @@ public record StackDeployment(
         @Nullable CopyEndCode copyEndCode,
         List<String> unrestoredVolumes,
         List<String> changes,
+        @OmitEmpty List<String> exposureChanges,
         @Nullable Long returnsTo,
         String error,
         String restartError,

@@ -1,6 +1,7 @@
 package io.skep.cli.cluster;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.WideningPrompt;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.apply.Provisioner;
 import io.skep.provision.host.HostConnector;
@@ -18,7 +19,8 @@ final class ClusterApplyOptions {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Skip the 30 s countdown on a terminal before containers are stopped or restarted")
+            description =
+                    "Skip the 30 s countdown on a terminal before containers are stopped or restarted, and do not ask if access widens")
     private boolean confirmed;
 
     ClusterApplyOptions() {}
@@ -61,7 +63,11 @@ final class ClusterApplyOptions {
             try {
                 context = provisioner.apply(
                         plan,
-                        new DisruptionCountdown(progress, terminal.out(), !confirmed && CommandContext.hasTerminal()));
+                        new DisruptionCountdown(progress, terminal.out(), !confirmed && CommandContext.hasTerminal()),
+                        warnings -> {
+                            progress.finish();
+                            return new WideningPrompt(terminal, confirmed).accepts(warnings);
+                        });
             } finally {
                 progress.printFailures(hosts.failures());
             }

@@ -1,11 +1,13 @@
 package io.skep.cli.compose;
 
+import io.skep.cli.command.WideningOption;
 import io.skep.cli.service.ServiceTarget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -46,6 +48,9 @@ final class ComposeDownCommand extends ComposeVerb {
             paramLabel = "SCOPE",
             description = "With local or all: say how to delete the images, which the history needs")
     private @Nullable ImageScope images;
+
+    @Mixin
+    private WideningOption unusedYes = new WideningOption();
 
     @Override
     boolean supportsDryRun() {

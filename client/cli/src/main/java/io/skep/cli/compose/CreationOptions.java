@@ -59,7 +59,7 @@ final class CreationOptions {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "No effect: the command asks nothing")
+            description = "Do not ask if the change widens access")
     private boolean unusedYes;
 
     @Option(

@@ -275,6 +275,7 @@ final class ProjectDeployment {
     }
 
     private void describe(StackPlan plan, List<String> rerun) {
+        plan.widenings().forEach(warning -> session.progress("WARNING: " + warning));
         for (StackChange change : plan.changes()) {
             if (change.action() != StackChange.Action.UNCHANGED) {
                 session.progress("Would " + change.action().name().toLowerCase(Locale.ROOT) + " " + change.kind() + " "

@@ -9,7 +9,9 @@ import io.skep.cli.service.TaskProgress;
 import io.skep.cli.service.TaskWaitOptions;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployedService;
+import io.skep.http.ApiRequest;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,11 @@ final class ProjectLifecycle {
             throw new IOException(
                     "removing a service's containers needs feature level 7 on all managers; upgrade Skep on them, or run skep compose stop, which keeps the ports");
         }
+        if (!session.dryRun()) {
+            session.api()
+                    .confirmRemoval(
+                            services.stream().map(ServiceTarget::service).toList());
+        }
         end(ServiceRoutes.DOWN, "take down", services, name -> TaskProgress.ofDown(session.api(), name));
     }
 
@@ -44,11 +51,22 @@ final class ProjectLifecycle {
             List<ServiceTarget> services,
             TaskWaitOptions.Probe probe)
             throws IOException, InterruptedException {
+        // A restricted path goes last, or the route of a shorter one would get its requests in the meantime.
+        List<ServiceTarget> deferred = new ArrayList<>();
         for (List<ServiceTarget> stage : ServiceOrder.stages(services).reversed()) {
             for (ServiceTarget service : stage) {
-                send(route, action, service);
+                if (session.dryRun()) {
+                    send(route, action, service);
+                } else if (!session.api()
+                        .sendUnlessWidening(ApiRequest.of(route.at(service.id()).withQuery(query)))) {
+                    deferred.add(service);
+                }
             }
-            await(stage, probe);
+            await(stage.stream().filter(service -> !deferred.contains(service)).toList(), probe);
+        }
+        for (ServiceTarget service : deferred) {
+            send(route, action, service);
+            await(List.of(service), probe);
         }
     }
 

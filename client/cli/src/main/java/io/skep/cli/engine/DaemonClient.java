@@ -1,6 +1,7 @@
 package io.skep.cli.engine;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.WideningPrompt;
 import io.skep.common.Digests;
 import io.skep.http.ApiClient;
 import io.skep.http.EngineConnection;
@@ -39,6 +40,7 @@ public final class DaemonClient {
     private CommandContext terminal = CommandContext.system();
     private boolean failsOver = true;
     private boolean survivesInterrupts;
+    private boolean confirmed;
     private @Nullable FailoverDialer dialer;
 
     /** Creates a mixin whose options picocli sets. */
@@ -84,6 +86,11 @@ public final class DaemonClient {
     /** Gives a mixin the environment and streams of its command, before that runs. */
     public void bind(CommandContext terminal) {
         this.terminal = terminal;
+    }
+
+    /** Sets whether the user has agreed in advance to changes that widen access. */
+    public void setConfirmed(boolean confirmed) {
+        this.confirmed = confirmed;
     }
 
     /** Returns a client that opens a connection for each request, and therefore needs no closing. */
@@ -132,7 +139,7 @@ public final class DaemonClient {
 
     /** Opens a raw connection to the API. */
     public EngineConnection connect() throws IOException {
-        return new WaitReportingConnection(dialer().dial(), terminal.err());
+        return new WaitReportingConnection(dialer().dial(), terminal.err(), new WideningPrompt(terminal, confirmed));
     }
 
     /**

@@ -1,19 +1,27 @@
 package io.skep.cli.engine;
 
 import io.skep.http.EngineConnection;
+import io.skep.http.WideningConsent;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 
-/** A connection that tells the user what a request waits for, whenever that changes. */
+/** A connection that tells the user what a request waits for, whenever that changes, and if it widens access. */
 final class WaitReportingConnection implements EngineConnection {
     private final EngineConnection connection;
     private final PrintWriter err;
+    private final WideningConsent consent;
     private String reported = "";
 
-    WaitReportingConnection(EngineConnection connection, PrintWriter err) {
+    WaitReportingConnection(EngineConnection connection, PrintWriter err, WideningConsent consent) {
         this.connection = connection;
         this.err = err;
+        this.consent = consent;
+    }
+
+    @Override
+    public WideningConsent wideningConsent() {
+        return consent;
     }
 
     @Override

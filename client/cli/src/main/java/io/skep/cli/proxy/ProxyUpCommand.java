@@ -3,6 +3,7 @@ package io.skep.cli.proxy;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.apitypes.proxy.ProxyChange;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.WideningOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.http.ManagerFeatures;
 import java.io.IOException;
@@ -62,6 +63,9 @@ final class ProxyUpCommand implements Callable<Integer> {
             paramLabel = "SERVICE",
             description = "Accept the names that a service requested while the proxy was off; repeatable")
     private List<String> accept = new ArrayList<>();
+
+    @Mixin
+    private WideningOption unusedYes = new WideningOption();
 
     ProxyUpCommand(CommandContext terminal) {
         this.terminal = terminal;

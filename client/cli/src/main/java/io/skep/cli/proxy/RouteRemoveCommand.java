@@ -3,6 +3,7 @@ package io.skep.cli.proxy;
 import io.skep.apitypes.proxy.DeviceRoute;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.WideningOption;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -27,6 +28,9 @@ final class RouteRemoveCommand implements Callable<Integer> {
 
     @Parameters(arity = "1..*", paramLabel = "NAME", description = "Name of a route")
     private List<String> names = new ArrayList<>();
+
+    @Mixin
+    private WideningOption unusedYes = new WideningOption();
 
     RouteRemoveCommand(CommandContext terminal) {
         this.terminal = terminal;

@@ -31,14 +31,14 @@ abstract class ServiceChangeCommand extends ApiCommand {
             throws IOException, InterruptedException {
         boolean rollback = change == null;
         Set<String> earlier = TaskProgress.taskIds(api, target.name());
-        ApiObjects.update(
+        List<String> warnings = ApiObjects.update(
                         api,
                         ApiObjects.path("service", target.name()),
                         rollback ? "&rollback=previous" : "",
                         registryAuth,
                         change == null ? service -> service.fields("Spec") : change)
-                .strings("Warnings")
-                .forEach(warning -> terminal.err().println("WARNING: " + warning));
+                .strings("Warnings");
+        api.withoutConfirmed(warnings).forEach(warning -> terminal.err().println("WARNING: " + warning));
         wait.await(
                 terminal,
                 List.of(target.name()),

@@ -2,6 +2,7 @@ package io.skep.cli.service;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
+import io.skep.cli.command.WideningOption;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.common.JsonView;
@@ -216,6 +217,9 @@ public final class ServiceCommand implements Runnable {
         @Parameters(paramLabel = "SERVICE", description = "Service name")
         private String name = "";
 
+        @Mixin
+        private WideningOption unusedYes = new WideningOption();
+
         RollBack(CommandContext terminal) {
             super(terminal);
         }
@@ -260,6 +264,9 @@ public final class ServiceCommand implements Runnable {
     static final class Remove extends ApiCommand {
         @Parameters(arity = "1..*", paramLabel = "SERVICE", description = "Full service name, or ID")
         private List<String> names = new ArrayList<>();
+
+        @Mixin
+        private WideningOption unusedYes = new WideningOption();
 
         Remove(CommandContext terminal) {
             super(terminal);

@@ -2,6 +2,7 @@ package io.skep.cli.service;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
+import io.skep.cli.command.WideningOption;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
@@ -99,6 +101,9 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
             converter = DurationConverter.class,
             description = "Delay between the batches of an update")
     private @Nullable Duration updateDelay;
+
+    @Mixin
+    private WideningOption unusedYes = new WideningOption();
 
     ServiceUpdateCommand(CommandContext terminal) {
         super(terminal);

@@ -81,8 +81,8 @@ record FollowedStackClient(ApiClient api, String name) {
                         + "; push a fix, or retry with: skep stack sync --force " + name);
             case WAITING ->
                 throw new IOException("commit " + abbreviate(stack.headCommit())
-                        + " waits, because it would leave data behind:\n" + error
-                        + "\nTo deploy it without that data, run: skep stack sync --force " + name);
+                        + " waits for your decision:\n" + error
+                        + "\nTo deploy it anyway, run: skep stack sync --force " + name);
             case UNREACHABLE ->
                 throw new IOException("failed to read repository " + stack.url() + ": " + error
                         + "; the cluster keeps trying, and skep stack follow changes the settings");

@@ -80,7 +80,7 @@ final class StackClusterOptions {
     }
 
     /** Requests and builds share one client, so that they reach the same manager. */
-    private DaemonClient daemon(CommandContext terminal) {
+    DaemonClient daemon(CommandContext terminal) {
         if (daemon == null) {
             daemon = new DaemonClient(terminal, host, context);
         }

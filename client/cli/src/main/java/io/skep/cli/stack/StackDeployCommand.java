@@ -1,6 +1,7 @@
 package io.skep.cli.stack;
 
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.WideningOption;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.StackApi;
@@ -58,6 +59,9 @@ final class StackDeployCommand implements Callable<Integer> {
     @Mixin
     private StackWaitOptions wait = new StackWaitOptions();
 
+    @Mixin
+    private WideningOption yes = new WideningOption();
+
     StackDeployCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -68,6 +72,7 @@ final class StackDeployCommand implements Callable<Integer> {
             throw new IOException(
                     "--safe and --no-rollback exclude each other; a safe update keeps the failed data in a volume for inspection");
         }
+        cluster.daemon(terminal).setConfirmed(yes.isConfirmed());
         try (StackApi api = cluster.connect(terminal)) {
             StackPlan plan = StackFindings.report(terminal.err(), diagnostics -> {
                 ComposeProject project = files.load(terminal.environment(), cluster.services(), diagnostics);

@@ -77,6 +77,7 @@ final class StackDiffCommand implements Callable<Integer> {
             });
         }
         StackPlan plan = comparison.plan();
+        plan.widenings().forEach(warning -> terminal.err().println("WARNING: " + warning));
         List<StackChange> changes = plan.changes().stream()
                 .filter(change -> change.action() != Action.UNCHANGED)
                 .toList();

@@ -128,7 +128,7 @@ record StackHistoryText(String stack, DeploymentHistory history) {
         return Stream.concat(
                         Stream.of(deployment.error()),
                         Stream.concat(
-                                deployment.notes().stream(),
+                                Stream.concat(deployment.exposureChanges().stream(), deployment.notes().stream()),
                                 // Only an end that the owner has not asked for or been told to expect.
                                 Stream.of(deployment.copyEnd())
                                         .filter(_ -> deployment.wasCopyEvicted())

@@ -3,6 +3,7 @@ package io.skep.cli.stack;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.WideningOption;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.RegistryLogins;
@@ -68,6 +69,9 @@ final class StackRollbackCommand implements Callable<Integer> {
 
     @Mixin
     private StackWaitOptions wait = new StackWaitOptions();
+
+    @Mixin
+    private WideningOption unusedYes = new WideningOption();
 
     StackRollbackCommand(CommandContext terminal) {
         this.terminal = terminal;

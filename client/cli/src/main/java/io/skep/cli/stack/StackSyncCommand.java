@@ -27,7 +27,7 @@ final class StackSyncCommand implements Callable<Integer> {
     @Option(
             names = "--force",
             description =
-                    "Deploy the commit again, to retry it, to accept that it leaves data behind, or to discard manual changes")
+                    "Deploy the commit again, to retry it, to accept that it leaves data behind or widens access, or to discard manual changes")
     private boolean force;
 
     @Option(

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>It prints lines of JSON without secrets: any number of {@code {"Log"}} and {@code {"Digests"}}, then
  * {@code {"Result", "Message", "Notified", "Submitted"}}. The result is one of {@link CommitDeployment.Result},
  * {@code failed}, {@code aborted} if the new version never ran, or {@code retry} if the cluster was unavailable or
- * busy. The result {@code waiting} has {@code "Messages"} about the data that the commit would leave behind.
+ * busy. The result {@code waiting} has {@code "Messages"} about the data that the commit would leave behind, and the
+ * access that it would widen.
  */
 public final class CommitDeployer {
     private static final int TEXT_LENGTH_MAX = 2000;
@@ -69,11 +70,12 @@ public final class CommitDeployer {
                         new CommitDeployment(api, request, redactor, this::log, this::report).run();
                 finish(result.name().toLowerCase(Locale.ROOT), "");
             }
-        } catch (DataLeftException e) {
+        } catch (AwaitsOwnerException e) {
             List<String> messages =
                     String.valueOf(e.getMessage()).lines().map(this::printable).toList();
             List<String> sources = e.sources().stream().map(this::printable).toList();
-            out.println(JsonText.compact(Map.of("Result", "waiting", "Messages", messages, "Sources", sources)));
+            out.println(JsonText.compact(Map.of(
+                    "Result", "waiting", "Messages", messages, "Sources", sources, "WidensAccess", e.widensAccess())));
         } catch (AbortedException e) {
             finishUpdate("aborted", String.valueOf(e.getMessage()), false);
         } catch (SafeUpdateFailedException e) {

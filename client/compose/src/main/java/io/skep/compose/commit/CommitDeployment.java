@@ -86,7 +86,7 @@ final class CommitDeployment {
         } finally {
             diagnostics.all().forEach(diagnostic -> log.accept(diagnostic.toString()));
         }
-        requireNoDataLeft(plan);
+        requireAcceptance(plan);
         boolean changed = plan.changes().stream().anyMatch(change -> change.action() != StackChange.Action.UNCHANGED);
         try {
             // A commit that leaves this stack alone must not fail because a service happens to be down.
@@ -121,13 +121,13 @@ final class CommitDeployment {
     }
 
     /** Nobody reads this log before the stack changes. Another stack's data is only a guess, and stays that stack's. */
-    private void requireNoDataLeft(StackPlan plan) throws DataLeftException {
+    private void requireAcceptance(StackPlan plan) throws AwaitsOwnerException {
         List<StackPlan.LeftData> own = plan.leftData().stream()
                 .filter(left -> !left.ofOtherStack())
                 .limit(MESSAGES_MAX)
                 .toList();
-        if (!own.isEmpty() && !request.mayLeaveData()) {
-            throw new DataLeftException(own);
+        if ((!own.isEmpty() || !plan.widenings().isEmpty()) && !request.accepted()) {
+            throw new AwaitsOwnerException(own, plan.widenings());
         }
     }
 

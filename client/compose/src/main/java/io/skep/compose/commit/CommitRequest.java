@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param baselineCheckout the files of that commit, if its digests are unknown
  * @param retryCause why the last attempt ended before the new version ran; empty for the first
  * @param path the project's directory or Compose file in it
- * @param mayLeaveData whether the owner has accepted that paths lose their data
+ * @param accepted whether the owner has accepted that paths lose their data, or that access widens
  * @param timeout for the tasks to come up
  * @param envFile in Base64
  * @param logins the header {@code X-Registry-Auth} by registry host
@@ -38,7 +38,7 @@ record CommitRequest(
         String path,
         List<String> composeFiles,
         boolean safe,
-        boolean mayLeaveData,
+        boolean accepted,
 
         Duration timeout,
         String envFile,
@@ -59,7 +59,7 @@ record CommitRequest(
                 json.text("Path"),
                 json.strings("ComposeFiles"),
                 json.flag("Safe"),
-                json.flag("MayLeaveData"),
+                json.flag("Accepted"),
                 seconds == 0 ? StackDeployer.TIMEOUT_DEFAULT : Duration.ofSeconds(seconds),
                 json.text("EnvFile"),
                 json.texts("Logins"),

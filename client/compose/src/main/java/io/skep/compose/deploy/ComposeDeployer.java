@@ -172,7 +172,7 @@ public final class ComposeDeployer {
             if (update == null) {
                 return Optional.empty();
             }
-            update.notes().stream().filter(notes::add).forEach(progress);
+            api.withoutConfirmed(update.notes()).stream().filter(notes::add).forEach(progress);
             if (update.finished() || isApplied(update)) {
                 return Optional.of(update);
             }

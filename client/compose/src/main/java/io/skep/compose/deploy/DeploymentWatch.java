@@ -79,7 +79,7 @@ final class DeploymentWatch {
     /** Throws unless the deployment succeeds. */
     StackDeployment awaitSuccess() throws IOException, InterruptedException {
         if (awaitEnd().isIn(Phase.SUCCEEDED) && update.restartError().isEmpty()) {
-            update.notes().forEach(progress);
+            api.withoutConfirmed(update.notes()).forEach(progress);
             if (!update.plain()) {
                 // A plain deployment has listed the state of each service.
                 update.stoppedServices()
@@ -92,6 +92,9 @@ final class DeploymentWatch {
                     update, failures.isEmpty() ? List.of() : failures.getFirst().log());
         } else if (failures.isEmpty() || update.isIn(Phase.SUPERSEDED, Phase.ABANDONED)) {
             throw new IOException(new SafeUpdateFailedException(update, List.of()).getMessage());
+        }
+        if (isUndone()) {
+            update.notes().forEach(progress);
         }
         throw new DeployFailedException(
                 "deploy",

@@ -83,6 +83,8 @@ public final class RestartPlanner {
                         List.copyOf(planner.data.values()),
                         steps,
                         files.uploads(),
+                        List.of(),
+                        List.of(),
                         List.of()))
                 : Optional.empty();
     }

@@ -7,8 +7,11 @@ import io.skep.apitypes.balance.BalanceRoutes;
 import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
@@ -90,6 +93,26 @@ public final class StackApi extends ApiClient {
     /** Earlier releases lack the endpoint, and deny unknown ones to operators. */
     static boolean isUnsupported(ApiStatusException e) {
         return e.status() == 501 || e.status() == 403;
+    }
+
+    /** Asks the user if requests for restricted names and paths would go to other routes without these services. */
+    public void confirmRemoval(List<JsonView> services) throws IOException {
+        List<String> routed = services.stream()
+                .filter(service -> service.has("Spec", "Labels", SkepLabel.PROXY_HOST.key()))
+                .map(service -> service.text("Spec", "Name"))
+                .toList();
+        if (routed.isEmpty()) {
+            return;
+        }
+        StackCheckRequest removal =
+                new StackCheckRequest(routed, List.of(), List.of(), List.of(), List.of(), List.of());
+        try {
+            confirmWidenings(call(StackRoutes.CHECK.at().withBody(removal)).widenings());
+        } catch (ApiStatusException e) {
+            if (!isUnsupported(e)) {
+                throw e;
+            }
+        }
     }
 
     StackDeployment cancel(String stack, boolean abandon) throws IOException {

@@ -1,9 +1,11 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.stack.ExposureChange;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * What a deployment does to one object.
@@ -25,6 +27,14 @@ public record StackChange(String kind, String name, Action action, List<Field> f
 
     StackChange(String kind, String name, Action action) {
         this(kind, name, action, List.of(), List.of());
+    }
+
+    /** Returns this change with a field for each way in that differs. */
+    StackChange withAccess(List<ExposureChange> exposure) {
+        Stream<Field> access = exposure.stream()
+                .map(change -> new Field("Access to " + change.address(), change.before(), change.after()));
+        return new StackChange(
+                kind, name, action, Stream.concat(fields.stream(), access).toList(), restartedTasks);
     }
 
     @FunctionalInterface

@@ -118,6 +118,7 @@ public final class StackDeployer {
             LeaderDeployment.Follower follower)
             throws IOException, InterruptedException {
         PlannedStates.requireSupported(plan, features);
+        api.confirmWidenings(plan.widenings());
         if (features.level() < LEADER_LEVEL) {
             legacy.deploy(plan, submission, waiting);
             return;
@@ -137,6 +138,7 @@ public final class StackDeployer {
             update = deployment.submit(submission, new ObjectIds(objects.createdIds(), legacy.recordIds(plan.name())));
         } catch (ApiStatusException e) {
             if ((!features.allDeployments() || e.code() == ErrorCode.TOO_LARGE)
+                    && e.code() != ErrorCode.WIDENS_ACCESS
                     && !submission.safe()
                     && legacy.deployRejected(plan, objects, waiting, e)) {
                 return;

@@ -1,6 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.apitypes.service.RunState;
+import io.skep.apitypes.stack.ExposureChange;
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
@@ -8,11 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * The steps that bring a stack in line with its files. A manager has accepted them in a dry run.
  *
  * @param removals the services to prune
+ * @param widenings warnings about the restrictions that it weakens
  */
 public record StackPlan(
         String name,
@@ -21,7 +25,9 @@ public record StackPlan(
         List<DataStep> data,
         List<ServiceStep> services,
         FileUploads uploads,
-        List<LeftData> leftData) {
+        List<LeftData> leftData,
+        List<ExposureChange> exposure,
+        List<String> widenings) {
     /**
      * A warning about a path that would no longer have its data.
      *
@@ -99,7 +105,7 @@ public record StackPlan(
     }
 
     StackPlan withServices(List<ServiceStep> steps) {
-        return new StackPlan(name, removals, networks, data, steps, uploads, leftData);
+        return new StackPlan(name, removals, networks, data, steps, uploads, leftData, exposure, widenings);
     }
 
     /** Returns the plan without starting or stopping any deployed service. */
@@ -132,14 +138,20 @@ public record StackPlan(
     public void reportWarnings(List<String> warnings, Consumer<String> progress) {
         warnings.stream()
                 .filter(warning -> leftData.stream().noneMatch(shown -> warning.startsWith(shown.subject())))
+                .filter(warning -> !widenings.contains(warning))
                 .forEach(warning -> progress.accept("WARNING: " + warning));
     }
 
     public List<StackChange> changes() {
-        List<StackChange> changes = new ArrayList<>(removals);
+        Map<String, List<ExposureChange>> byService =
+                exposure.stream().collect(Collectors.groupingBy(ExposureChange::service));
+        UnaryOperator<StackChange> withAccess =
+                change -> change.withAccess(byService.getOrDefault(change.name(), List.of()));
+        List<StackChange> changes =
+                new ArrayList<>(removals.stream().map(withAccess).toList());
         networks.forEach(step -> changes.add(step.change()));
         data.stream().filter(step -> !step.data().external()).forEach(step -> changes.add(step.change()));
-        services.forEach(step -> changes.add(step.change()));
+        services.forEach(step -> changes.add(withAccess.apply(step.change())));
         return changes;
     }
 }

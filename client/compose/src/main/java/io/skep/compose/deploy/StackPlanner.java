@@ -175,7 +175,9 @@ public final class StackPlanner {
                 Stream.concat(
                                 DataWarnings.report(stack, dryRun, diagnostics).stream(),
                                 imageVolumes.leftData().stream())
-                        .toList());
+                        .toList(),
+                dryRun.exposureChanges(),
+                dryRun.widenings());
     }
 
     private List<StackChange> removals(Set<String> deployed) {

@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,6 +42,7 @@ public final class StackRemoval {
         if (services.isEmpty() && secrets.isEmpty() && configs.isEmpty() && networks.isEmpty()) {
             throw notFound(stack);
         }
+        api.confirmRemoval(services);
         List<String> errors = new ArrayList<>();
         remove("service", services, errors);
         if (errors.isEmpty()) {
@@ -77,15 +79,25 @@ public final class StackRemoval {
     }
 
     private void remove(String kind, List<JsonView> objects, List<String> errors) throws IOException {
+        // A restricted path goes last, or the route of a shorter one would get its requests in the meantime.
+        List<String> deferred = new ArrayList<>();
         for (JsonView object : objects) {
             boolean network = kind.equals("network");
             String name = network ? object.text("Name") : object.text("Spec", "Name");
             progress.accept("Removing " + kind + " " + name);
+            String path = "/" + kind + "s/" + object.text(network ? "Id" : "ID");
             try {
-                api.deleteIfExists("/" + kind + "s/" + object.text(network ? "Id" : "ID"));
+                if (!api.sendUnlessWidening(ApiRequest.of("DELETE", path))) {
+                    deferred.add(path);
+                }
             } catch (ApiStatusException e) {
-                errors.add(kind + " " + name + ": " + e.getMessage());
+                if (e.status() != 404) {
+                    errors.add(kind + " " + name + ": " + e.getMessage());
+                }
             }
+        }
+        for (String path : deferred) {
+            api.deleteIfExists(path);
         }
     }
 

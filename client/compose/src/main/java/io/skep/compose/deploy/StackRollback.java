@@ -46,7 +46,7 @@ public final class StackRollback {
     public String cancel(boolean abandon) throws IOException, InterruptedException {
         StackDeployment update = api.cancel(stack, abandon);
         StackDeployment ended = waiting.detach() ? update : watch(update).awaitEnd();
-        ended.notes().forEach(progress);
+        api.withoutConfirmed(ended.notes()).forEach(progress);
         if (ended.plain()
                 && (ended.isIn(Phase.SUPERSEDED) || !ended.restartError().isEmpty())) {
             throw new SafeUpdateFailedException(ended, List.of());

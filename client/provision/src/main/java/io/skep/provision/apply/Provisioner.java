@@ -8,6 +8,7 @@ import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.certs.TextDecoder;
 import io.skep.http.ApiClient;
 import io.skep.http.PendingSettings;
+import io.skep.http.WideningConsent;
 import io.skep.provision.host.HostDriver;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.host.SkepPackage;
@@ -156,7 +157,8 @@ public final class Provisioner {
      *
      * @return the name of a docker context through which a manager has responded
      */
-    public Optional<String> apply(ClusterPlan first, DisruptionNotice notice) throws IOException {
+    public Optional<String> apply(ClusterPlan first, DisruptionNotice notice, WideningConsent consent)
+            throws IOException {
         ClusterPlan plan = first;
         notice.announce(plan.disruptions());
         local.certificates().issue(plan.hosts());
@@ -192,7 +194,7 @@ public final class Provisioner {
         }
         Optional<String> context = contexts.apply(plan, plan.hosts());
         applySettings(plan);
-        new ProxySetup(hosts.manager().api(), progress, local.timeout()).apply(inventory, plan);
+        new ProxySetup(hosts.manager().api(), progress, local.timeout(), consent).apply(inventory, plan);
         if (plan.steps().containsKey(ClusterStep.FLOATING_ADDRESS)) {
             new FloatingAddressSetup(hosts.manager().api(), progress, local.timeout())
                     .apply(inventory.floatingAddress());

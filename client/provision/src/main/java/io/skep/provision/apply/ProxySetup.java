@@ -4,8 +4,10 @@ import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.apitypes.proxy.ProxyChange;
 import io.skep.http.ApiClient;
+import io.skep.http.ApiRequest;
 import io.skep.http.ManagerFeatures;
 import io.skep.http.PendingSettings;
+import io.skep.http.WideningConsent;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.ProxySection;
 import io.skep.provision.plan.ClusterPlan;
@@ -22,11 +24,13 @@ final class ProxySetup {
     private final ApiClient api;
     private final ProvisionProgress progress;
     private final Duration timeout;
+    private final WideningConsent consent;
 
-    ProxySetup(ApiClient api, ProvisionProgress progress, Duration timeout) {
+    ProxySetup(ApiClient api, ProvisionProgress progress, Duration timeout, WideningConsent consent) {
         this.api = api;
         this.progress = progress;
         this.timeout = timeout;
+        this.consent = consent;
     }
 
     void apply(Inventory inventory, ClusterPlan plan) throws IOException {
@@ -61,6 +65,6 @@ final class ProxySetup {
                 () -> ManagerFeatures.level(api) >= level
                         ? ""
                         : "a manager is too old for proxy; upgrade it with a newer package");
-        api.call(request);
+        api.sendWithConsent(ApiRequest.of(request), consent);
     }
 }

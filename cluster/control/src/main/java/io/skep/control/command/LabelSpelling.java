@@ -81,6 +81,24 @@ public final class LabelSpelling {
                 .toList();
     }
 
+    /** Returns the keys that are meant to restrict a service's routes, but are misspelled or on its containers. */
+    public static List<String> ineffectiveRestrictions(ServiceSpec spec) {
+        ObjectLabels none = new ObjectLabels(LabelTarget.SERVICE, Set.of(), Set.of());
+        return Stream.concat(
+                        spec.getAnnotations().getLabelsMap().keySet().stream(),
+                        spec.getTask().getContainer().getLabelsMap().keySet().stream())
+                .filter(key -> {
+                    String meant = key.startsWith(ProxyLabels.PREFIX) ? key : meant(key, none);
+                    return meant != null
+                            && meant.startsWith(ProxyLabels.PREFIX)
+                            && (meant.endsWith(".login") || meant.endsWith(".access"))
+                            && !spec.getAnnotations().containsLabels(meant);
+                })
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
     /** Returns a warning for each misspelled label that these objects gain. */
     public static List<String> warnings(List<ObjectLabels> objects) {
         List<String> warnings = new ArrayList<>();
@@ -122,7 +140,8 @@ public final class LabelSpelling {
         for (ObjectLabels labels : objects) {
             for (String key : new TreeSet<>(labels.keys())) {
                 String meant = labels.before().contains(key) || accepted.contains(key) ? null : meant(key, labels);
-                if (meant != null && RESTRICTING.contains(meant)) {
+                // Release 0.4.0 accepts the short forms, so they only get their warning.
+                if (meant != null && RESTRICTING.contains(meant) && isNear(plain(key), meant)) {
                     throw new CommandException(
                             Code.INVALID_ARGUMENT, "unknown label " + key + "; did you mean " + meant + "?");
                 }
@@ -131,7 +150,7 @@ public final class LabelSpelling {
     }
 
     private static @Nullable String meant(String key, ObjectLabels labels) {
-        String plain = key.strip().toLowerCase(Locale.ROOT).replace('_', '-');
+        String plain = plain(key);
         if (!plain.startsWith(SkepLabel.PREFIX)
                 || key.length() > KEY_LENGTH_MAX
                 || KNOWN.contains(key)
@@ -145,7 +164,17 @@ public final class LabelSpelling {
                 .map(SkepLabel::key)
                 .filter(known -> plain.startsWith(SCHEDULE) ? known.startsWith(SCHEDULE) : isNear(plain, known))
                 .toList();
-        return near.isEmpty() ? null : EditDistance.closest(plain, near.stream());
+        return near.isEmpty() ? withoutProxy(plain, labels) : EditDistance.closest(plain, near.stream());
+    }
+
+    /** Returns the restricting label that a key such as {@code io.skep.login} shortens, or null. */
+    private static @Nullable String withoutProxy(String key, ObjectLabels labels) {
+        String full = ProxyLabels.PREFIX + key.substring(SkepLabel.PREFIX.length());
+        return labels.target() == LabelTarget.SERVICE && RESTRICTING.contains(full) ? full : null;
+    }
+
+    private static String plain(String key) {
+        return key.strip().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     private static boolean isNear(String key, String known) {

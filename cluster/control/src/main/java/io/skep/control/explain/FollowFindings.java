@@ -6,6 +6,7 @@ import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.control.activity.Activity;
+import io.skep.control.follow.CommitWait;
 import io.skep.control.follow.FollowStatus;
 import io.skep.control.follow.FollowedStacks;
 import io.skep.control.follow.StackDrift;
@@ -13,6 +14,7 @@ import io.skep.store.ClusterState;
 import io.skep.wire.FollowedStack;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The findings about stacks that follow git repositories. */
@@ -96,19 +98,18 @@ public final class FollowFindings {
                                         "skep stack following " + stack.getId() + " --log"))
                         .withKey("failed")
                         .silent();
-            case WAITING ->
-                finding(
+            case WAITING -> {
+                CommitWait wait = CommitWait.of(Objects.requireNonNull(FollowedStacks.waiting(stack)));
+                yield finding(
                                 FindingCode.GIT_DEPLOYMENT_WAITING,
                                 Severity.WARNING,
                                 stack,
-                                "commit " + FollowedStacks.abbreviate(stack.getHead())
-                                        + " waits, because it would leave data behind",
+                                wait.summary(),
                                 cause,
-                                new Hint(
-                                        "carry the data over, or deploy without it",
-                                        "skep stack sync --force " + stack.getId()))
+                                new Hint(wait.advice(), "skep stack sync --force " + stack.getId()))
                         .withKey("data")
                         .silent();
+            }
             default ->
                 finding(
                                 FindingCode.GIT_UNREACHABLE,

@@ -21,7 +21,7 @@ public record FollowStatus(Phase phase, String error) {
         DEPLOYED,
         FAILED,
         UNREACHABLE,
-        /** The commit would leave data behind, which the owner has not accepted. */
+        /** The commit would leave data behind or widen access, which the owner has not accepted. */
         WAITING,
         /** The cluster was restored to an earlier time. */
         PAUSED,

@@ -279,6 +279,7 @@ public final class FollowTransitions {
             fail(result.getError());
             latest().setRejected(!result.getSubmitted())
                     .setAwaitsOwner(result.getAwaitsOwner())
+                    .setWidensAccess(result.getWidensAccess())
                     .clearLeftSources()
                     .addAllLeftSources(result.getLeftSourcesList());
             if (!wasReported()) {
@@ -328,13 +329,14 @@ public final class FollowTransitions {
     private void announce(FollowReport.Finished result) {
         String commit = latest().getCommit();
         if (result.getAwaitsOwner()) {
+            CommitWait wait = CommitWait.of(latest());
             NotificationOutbox.post(
                     transaction,
                     now,
                     stack.getId(),
-                    "commit " + FollowedStacks.abbreviate(commit) + " waits, because it would leave data behind",
+                    wait.summary(),
                     result.getError().lines().limit(CAUSE_LINES_MAX).toList(),
-                    "carry the data over, or deploy without it\nskep stack sync --force " + stack.getId());
+                    wait.advice() + "\nskep stack sync --force " + stack.getId());
         } else if (!result.getNotified()) {
             NotificationOutbox.post(
                     transaction,

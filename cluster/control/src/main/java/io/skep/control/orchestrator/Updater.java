@@ -1,6 +1,7 @@
 package io.skep.control.orchestrator;
 
 import io.skep.control.dependency.DependencyStartup;
+import io.skep.control.exposure.KeptRestrictions;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.HostOptionSupport;
@@ -39,6 +40,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -784,6 +786,7 @@ public final class Updater implements Loop {
                 RenamedVolumes.returnToPrevious(transaction.state(), changed)
                         .clearPreviousSpec()
                         .clearPreviousSpecVersion();
+                keepRestrictions(transaction.state(), service, changed);
             } else {
                 String obstacle = gone == null
                         ? ""
@@ -791,6 +794,19 @@ public final class Updater implements Loop {
                 status.setState(UpdateState.PAUSED).setMessage("update paused" + reason + obstacle);
             }
             transaction.put(Kind.SERVICE, changed.build());
+        }
+
+        private static void keepRestrictions(ClusterState state, Service failed, Service.Builder restored) {
+            String name = DisplayFormat.serviceName(failed);
+            KeptRestrictions kept = KeptRestrictions.of(state, Map.of(name, failed), Map.of(name, restored.build()));
+            if (!kept.notes().isEmpty()) {
+                restored.setSpec(Objects.requireNonNull(kept.services().get(name))
+                                .getSpec())
+                        .setSpecVersion(failed.getMeta().getVersion());
+                restored.getUpdateStatusBuilder()
+                        .setMessage(restored.getUpdateStatus().getMessage() + "; "
+                                + kept.notes().getFirst());
+            }
         }
 
         private void complete(Transaction transaction, Instant now, String serviceId) {

@@ -92,7 +92,12 @@ public final class ProxyResolver {
                 .build();
     }
 
-    private static ServiceSpec withRoutes(ClusterState state, ServiceSpec spec) {
+    /**
+     * Returns the spec with the routes of its labels, whether or not they have passed access control.
+     *
+     * @throws CommandException if a label is invalid
+     */
+    public static ServiceSpec withRoutes(ClusterState state, ServiceSpec spec) {
         LoginLabels.checkPlacement(spec);
         ProxySpec proxy = ProxyLabels.parse(spec);
         if (proxy == null) {

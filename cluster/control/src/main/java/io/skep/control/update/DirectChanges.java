@@ -164,13 +164,8 @@ public final class DirectChanges {
         Set<String> names = new TreeSet<>(previous.keySet());
         names.addAll(present.keySet());
         names.removeIf(name -> spec(previous.get(name)).equals(spec(present.get(name))));
-        entry.clearServices()
-                .addAllServices(names)
-                .clearApplied()
-                .addAllApplied(names)
-                .clearChanges();
-        return entry.addAllChanges(UpdateChanges.of(previous::get, present::get, entry.build()))
-                .build();
+        entry.clearServices().addAllServices(names).clearApplied().addAllApplied(names);
+        return UpdateChanges.record(state, previous::get, present::get, entry).build();
     }
 
     private static Duration age(StackUpdate entry, Instant now) {

@@ -2,6 +2,7 @@ package io.skep.control.update;
 
 import com.google.protobuf.Message;
 import io.skep.control.access.CommandPolicy;
+import io.skep.control.exposure.KeptRestrictions;
 import io.skep.control.job.JobRuns;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -33,6 +34,7 @@ import io.skep.wire.Version;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -223,7 +225,36 @@ final class StackSpecs {
         update.clearPrevious().addAllPrevious(replaced).addAllApplied(update.getServicesList());
     }
 
-    void restore(Transaction transaction, Instant now, StackUpdate update) {
+    /**
+     * Restores the specs from before a failed or cancelled update, except for the restrictions that it has added.
+     *
+     * @param needed the names of services that must not be removed
+     */
+    void undo(Transaction transaction, Instant now, StackUpdate.Builder update, Set<String> needed) {
+        ClusterState state = transaction.state();
+        Transaction scratch = new Transaction(state, now);
+        restore(scratch, now, update.build(), needed);
+        Map<String, Service> earlier = UpdateRecords.byName(StackUpdates.services(scratch.state(), update.getStack()));
+        KeptRestrictions kept = KeptRestrictions.of(
+                state, UpdateRecords.byName(StackUpdates.services(state, update.getStack())), earlier);
+        Set<String> staying = new HashSet<>();
+        kept.services().values().forEach(service -> staying.add(service.getId()));
+        scratch.events().stream()
+                .filter(event -> event.after() != null || !staying.contains(event.id()))
+                .forEach(event -> copy(event, transaction));
+        kept.services().forEach((name, service) -> {
+            if (!service.equals(earlier.get(name))) {
+                transaction.put(
+                        Kind.SERVICE,
+                        service.toBuilder()
+                                .setSpecVersion(Version.newBuilder().setIndex(state.version()))
+                                .build());
+            }
+        });
+        update.addAllNotes(kept.notes());
+    }
+
+    private void restore(Transaction transaction, Instant now, StackUpdate update) {
         restore(transaction, now, update, Set.of());
     }
 
@@ -233,7 +264,7 @@ final class StackSpecs {
      *
      * @param needed the names of services that must not be removed
      */
-    void restore(Transaction transaction, Instant now, StackUpdate update, Set<String> needed) {
+    private void restore(Transaction transaction, Instant now, StackUpdate update, Set<String> needed) {
         ClusterState before = transaction.state();
         for (Service service : StackUpdates.services(transaction.state(), update.getStack())) {
             if (!needed.contains(DisplayFormat.serviceName(service))

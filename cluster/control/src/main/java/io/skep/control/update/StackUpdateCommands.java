@@ -173,8 +173,8 @@ public final class StackUpdateCommands {
         update.setId(ids.nextId())
                 .setNumber(history.latest().getNumber() + 1)
                 .setReplaces(history.current())
-                .addAllListeners(ExpectedPorts.observe(state, update.getStack()))
-                .addAllChanges(UpdateChanges.of(state.services()::byName, after.services()::byName, requested));
+                .addAllListeners(ExpectedPorts.observe(state, update.getStack()));
+        UpdateChanges.record(state, state.services()::byName, after.services()::byName, update);
         BrokenVersions.record(state, now, history, update);
         if (plain) {
             update.addAllNodes(ImagePulls.ofPlain(

@@ -1,11 +1,17 @@
 package io.skep.control.update;
 
 import io.skep.common.ControlCharacters;
+import io.skep.control.exposure.ExposureDiff;
 import io.skep.control.model.SpecFingerprints;
+import io.skep.control.model.StackUpdates;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +22,26 @@ final class UpdateChanges {
 
     private UpdateChanges() {}
 
-    static List<String> of(
+    /** Replaces the summaries in an update, which already names its services. */
+    static StackUpdate.Builder record(
+            ClusterState state,
+            Function<String, @Nullable Service> before,
+            Function<String, @Nullable Service> after,
+            StackUpdate.Builder update) {
+        Set<String> names = new TreeSet<>(update.getServicesList());
+        // A rollback of the data does not name the services that it removes.
+        StackUpdates.services(state, update.getStack())
+                .forEach(service -> names.add(DisplayFormat.serviceName(service)));
+        ExposureDiff exposure = ExposureDiff.ofServices(state, names, before, after);
+        return update.clearChanges()
+                .addAllChanges(lines(before, after, update.build()))
+                .clearExposureChanges()
+                .addAllExposureChanges(exposure.summary())
+                .clearWidenings()
+                .addAllWidenings(exposure.warnings());
+    }
+
+    private static List<String> lines(
             Function<String, @Nullable Service> before, Function<String, @Nullable Service> after, StackUpdate update) {
         List<String> lines = new ArrayList<>();
         String prefix = update.getStack() + "_";

@@ -294,7 +294,7 @@ final class UpdateStep {
                     return;
                 }
                 RestoreScope.record(state, next);
-                leader.specs().restore(transaction, now, update, scope.neededServices());
+                leader.specs().undo(transaction, now, next, scope.neededServices());
                 // Another change may supersede this deployment before it finishes.
                 update.getPreviousList().forEach(service -> SpecVersions.makeCurrent(transaction, service.getSpec()));
                 enter(Phase.RESTARTING);
@@ -315,7 +315,7 @@ final class UpdateStep {
             if (StackHistory.isRollback(update)) {
                 leader.specs().rollBack(transaction, now, next);
             } else {
-                leader.specs().restore(transaction, now, update);
+                leader.specs().undo(transaction, now, next, Set.of());
             }
             enter(Phase.RESTARTING);
             leader.tasks().renew(transaction, now, update);

@@ -5,6 +5,7 @@ import io.grpc.stub.BlockingClientCall;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.CommandAuthorizer;
+import io.skep.control.exposure.ExposureDiff;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.DryRun;
@@ -81,6 +82,11 @@ final class AuthorizedCluster implements ClusterAccess {
     public DryRun dryRun(Instant now) {
         DryRun run = whole.dryRun(now);
         return new DryRun() {
+            @Override
+            public ExposureDiff exposure() {
+                return run.exposure();
+            }
+
             @Override
             public void expectServices(List<String> names) {
                 run.expectServices(names);

@@ -2,6 +2,7 @@ package io.skep.api.swarm;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
+import io.skep.api.backend.WideningGuard;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.Filters;
@@ -20,6 +21,7 @@ import io.skep.control.data.DataPlacementWarnings;
 import io.skep.control.explain.BackupExclusions;
 import io.skep.control.explain.UnservedPorts;
 import io.skep.control.explain.WindowsWarnings;
+import io.skep.control.exposure.ExposureWarnings;
 import io.skep.control.image.WatchedService;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.HostOptionResolver;
@@ -178,10 +180,14 @@ public final class ServiceEndpoints {
         VolumeSurveyor.Result volumes = surveyor.forService("", spec);
         ClusterState before = clusterProvider.cluster().localState();
         ClusterState whole = surveyor.dataChanges().state();
-        CommandResult result = clusterProvider.execute(command -> volumes.addTo(command)
-                .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
-        List<String> warnings =
-                new ArrayList<>(warnings(before, result.getService().getId(), spec));
+        WideningGuard.Executed executed = WideningGuard.execute(
+                clusterProvider,
+                call,
+                command -> volumes.addTo(command)
+                        .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
+        CommandResult result = executed.result();
+        List<String> warnings = new ArrayList<>(executed.warnings());
+        warnings.addAll(warnings(before, result.getService().getId(), spec));
         warnings.addAll(
                 surveyor.dataChanges().ofService(whole, result.getService().getId()));
         return Reply.json(201, JsonOut.object(out -> {
@@ -210,12 +216,16 @@ public final class ServiceEndpoints {
         VolumeSurveyor.Result volumes = surveyor.forService(current.getId(), requested);
         ClusterState before = clusterProvider.cluster().localState();
         ClusterState whole = surveyor.dataChanges().state();
-        clusterProvider.execute(command -> volumes.addTo(command)
-                .setUpdateService(UpdateServiceRequest.newBuilder()
-                        .setServiceId(current.getId())
-                        .setServiceVersion(Version.newBuilder().setIndex(version))
-                        .setSpec(spec)
-                        .setRollback(rollback)));
+        WideningGuard.Executed executed = WideningGuard.execute(
+                clusterProvider,
+                call,
+                command -> volumes.addTo(command)
+                        .setUpdateService(UpdateServiceRequest.newBuilder()
+                                .setServiceId(current.getId())
+                                .setServiceVersion(Version.newBuilder().setIndex(version))
+                                .setSpec(spec)
+                                .setRollback(rollback)));
+        warnings.addAll(executed.warnings());
         warnings.addAll(warnings(before, current.getId(), requested));
         warnings.addAll(surveyor.dataChanges().ofService(whole, current.getId()));
         return Reply.json(JsonOut.object(out -> out.textsOrNull("Warnings", warnings)));
@@ -256,6 +266,7 @@ public final class ServiceEndpoints {
         warnings.addAll(ComposeBehaviour.warnings(service));
         warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
         warnings.addAll(ProxyResolver.warnings(state, service.getSpec()));
+        warnings.addAll(ExposureWarnings.of(state, service, LabelSpelling.ineffectiveRestrictions(service.getSpec())));
         warnings.addAll(UnservedPorts.warnings(state, service));
         warnings.addAll(WindowsWarnings.of(state, service.getSpec()));
         if (service.getStopped()) {
@@ -281,17 +292,23 @@ public final class ServiceEndpoints {
         if (service.getDown()) {
             // Its volumes may have been removed, and created again on any node.
             VolumeSurveyor.Result volumes = surveyor.forService(service.getId(), service.getSpec());
-            clusterProvider.execute(command -> volumes.addTo(command).setChangeServiceState(change));
+            WideningGuard.execute(
+                    clusterProvider,
+                    call.raw(),
+                    command -> volumes.addTo(command).setChangeServiceState(change));
         } else {
-            clusterProvider.execute(command -> command.setChangeServiceState(change));
+            WideningGuard.execute(clusterProvider, call.raw(), command -> command.setChangeServiceState(change));
         }
         return new ServiceRoutes.ChangedService(service.getId());
     }
 
     private Reply remove(Call call) {
         Service service = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
-        clusterProvider.execute(command ->
-                command.setRemoveService(RemoveServiceRequest.newBuilder().setServiceId(service.getId())));
+        WideningGuard.execute(
+                clusterProvider,
+                call,
+                command -> command.setRemoveService(
+                        RemoveServiceRequest.newBuilder().setServiceId(service.getId())));
         return Reply.empty(200);
     }
 

@@ -22,6 +22,7 @@ import io.skep.common.ApiVersion;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.control.data.DataChange;
+import io.skep.control.exposure.ExposureDiff;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
@@ -88,13 +89,16 @@ public final class StackCheckEndpoints {
         Set<String> paths = dataChanges.pathsWithFiles(mountedPaths(services, in.paths()));
         NewVolumeCheck.Result volumes = dataChanges.newVolumes(services);
         check.rejections.addAll(volumes.rejections());
+        ExposureDiff exposure = check.dryRun.exposure();
         return new StackCheckResult(
                 check.rejections,
                 check.results,
                 warnings.stream().map(StackCheckEndpoints::describe).toList(),
                 List.copyOf(paths),
                 FormerImages.warnings(dataChanges.state(), services),
-                volumes.missing());
+                volumes.missing(),
+                exposure.changes(),
+                exposure.warnings());
     }
 
     static List<Rejection> rejections(DryRun dryRun, StackCheckRequest request) {

@@ -2,6 +2,7 @@ package io.skep.api.swarm;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
+import io.skep.api.backend.WideningGuard;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Call;
 import io.skep.api.http.JsonIn;
@@ -169,9 +170,12 @@ public final class StackUpdateEndpoints {
         }
         VolumeSurvey complete = survey;
         return read(
-                clusterProvider
-                        .execute(command ->
-                                change(call, command.setVolumeSurvey(complete)).setStart(request))
+                WideningGuard.execute(
+                                clusterProvider,
+                                call,
+                                command -> change(call, command.setVolumeSurvey(complete))
+                                        .setStart(request))
+                        .result()
                         .getId(),
                 0);
     }
@@ -223,15 +227,21 @@ public final class StackUpdateEndpoints {
 
     private Reply submit(TypedCall<?, ?, StackDeployment> call, RollBack.Builder request, long timeoutSeconds) {
         request.getTimeoutBuilder().setSeconds(timeoutSeconds);
-        String id = clusterProvider
-                .execute(command -> change(call.raw(), command).setRollBack(request))
+        String id = WideningGuard.execute(
+                        clusterProvider,
+                        call.raw(),
+                        command -> change(call.raw(), command).setRollBack(request))
+                .result()
                 .getId();
         return id.isEmpty() ? Reply.json(JsonOut.of(None.NONE)) : call.reply(read(id, Integer.MAX_VALUE));
     }
 
     private StackDeployment cancel(Call call, boolean abandon) {
-        String id = clusterProvider
-                .execute(command -> change(call, command).getCancelBuilder().setForce(abandon))
+        String id = WideningGuard.execute(
+                        clusterProvider,
+                        call,
+                        command -> change(call, command).getCancelBuilder().setForce(abandon))
+                .result()
                 .getId();
         return read(id, Integer.MAX_VALUE);
     }
@@ -301,7 +311,7 @@ public final class StackUpdateEndpoints {
                 List.copyOf(pending),
                 update.getKeptServicesList(),
                 update.getKeptReason(),
-                update.getNotesList(),
+                notes(update),
                 update.getVolumesList(),
                 UpdateText.keptVolumes(state, update),
                 KeptCopies.exists(update),
@@ -309,6 +319,7 @@ public final class StackUpdateEndpoints {
                 CopyEndCode.ofStored(update.getCopyEnd()),
                 update.getUnrestoredVolumesList(),
                 update.getChangesList(),
+                isUndone(update) ? List.of() : update.getExposureChangesList(),
                 update.hasReturnsTo() ? update.getReturnsTo() : null,
                 update.getError(),
                 update.getRestartError(),
@@ -316,6 +327,21 @@ public final class StackUpdateEndpoints {
                 update.getFailedTaskId(),
                 warnings,
                 canReturn);
+    }
+
+    /** The widenings are notes, because clients of earlier releases print those too. */
+    private static List<String> notes(StackUpdate update) {
+        return Stream.concat(
+                        update.getWideningsList().stream()
+                                .filter(_ -> !isUndone(update))
+                                .map(line -> "WARNING: " + line),
+                        update.getNotesList().stream())
+                .toList();
+    }
+
+    private static boolean isUndone(StackUpdate update) {
+        return update.getPhase() == StackUpdate.Phase.ABORTED
+                || (update.getPhase() == StackUpdate.Phase.ROLLED_BACK && update.getKeptServicesCount() == 0);
     }
 
     private static Phase phase(StackUpdate.Phase phase) {

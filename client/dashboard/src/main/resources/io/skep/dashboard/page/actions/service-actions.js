@@ -178,6 +178,9 @@ export const serviceActions = (service) => [
   remove(service),
 ];
 
+/** @param {{Spec?: {Labels?: Record<string, string>}}} object */
+const pathLength = (object) => object.Spec?.Labels?.['io.skep.proxy.path']?.length ?? 0;
+
 /**
  * @param {string} name
  * @param {Api.Service[]} services
@@ -195,7 +198,9 @@ export const removeStack = (name, services, followed) => ({
   command: () => `skep stack rm ${shellQuote(name)}`,
   run: async () => {
     for (const kind of ['services', 'secrets', 'configs', 'networks']) {
-      for (const object of await get(kind, { filters: { label: [`${STACK_LABEL}=${name}`] } })) {
+      const objects = [...await get(kind, { filters: { label: [`${STACK_LABEL}=${name}`] } })];
+      // A longer path may be restricted, and its requests would go to the route of a shorter one.
+      for (const object of objects.sort((a, b) => pathLength(a) - pathLength(b))) {
         await call('DELETE', `${kind}/${object.ID ?? object.Id}`);
       }
     }

@@ -73,24 +73,46 @@ async function readError(response) {
   }
 }
 
+/** @type {(warnings: string[]) => Promise<boolean>} */
+let acceptsWidening = () => Promise.resolve(false);
+
+/**
+ * Sets the question that precedes each request which widens access.
+ * @param {typeof acceptsWidening} ask
+ */
+export function onWidening(ask) {
+  acceptsWidening = ask;
+}
+
 /**
  * @param {string} method
  * @param {string} url
  * @param {unknown} [body]
  * @param {AbortSignal} [signal]
+ * @returns {Promise<Response>}
  */
-async function send(method, url, body, signal) {
-  const content = body === undefined ? {} : { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
-  const response = await fetch(url, { method, signal, ...content }).catch((error) => {
+async function send(method, url, body, signal, mayWiden = false) {
+  const headers = new Headers(mayWiden ? {} : { 'Skep-Refuse-Widening': '1' });
+  if (body !== undefined) {
+    headers.set('Content-Type', 'application/json');
+  }
+  const response = await fetch(url, { method, signal, headers, body: JSON.stringify(body) }).catch((error) => {
     throw signal?.aborted ? error : new ApiError(0, UNREACHABLE);
   });
   if (response.headers.get('WWW-Authenticate') === 'Passkey') {
     showLogin();
   }
-  if (!response.ok) {
-    throw await readError(response);
+  if (response.ok) {
+    return response;
   }
-  return response;
+  const error = await readError(response);
+  if (error.code !== 'widens_access') {
+    throw error;
+  }
+  if (!(await acceptsWidening(error.message.split('\n')))) {
+    throw new ApiError(error.status, 'Not confirmed, and access stays as it is.', error.code);
+  }
+  return send(method, url, body, signal, true);
 }
 
 /**

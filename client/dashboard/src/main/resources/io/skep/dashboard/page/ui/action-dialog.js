@@ -1,5 +1,6 @@
 // The buttons of actions, and the dialog that previews an action and shows its command before it runs.
 
+import { onWidening } from '../lib/api.js';
 import { h, inputValue, render } from '../lib/dom.js';
 import { capitalize, errorMessage } from '../lib/format.js';
 import { invalidateQueries } from '../lib/query.js';
@@ -51,6 +52,22 @@ function fieldControl({ name, label, attributes, options }, values) {
     ? h('select', { oninput, onchange: oninput, value: values[name] }, options().map((option) => h('option', { key: option.value, value: option.value }, option.label)))
     : h('input', { spellcheck: 'false', autocapitalize: 'off', ...attributes, oninput, value: values[name] }));
 }
+
+onWidening((warnings) => new Promise((resolve) => {
+  const dialog = document.body.appendChild(document.createElement('dialog'));
+  render(dialog, [h('form', { method: 'dialog' },
+    h('h2', { id: 'widening-title' }, 'This change widens access'),
+    notice('critical', h('div', { class: 'prose' }, warnings.map((warning) => h('p', {}, warning)))),
+    h('div', { class: 'actions' },
+      h('button', { type: 'button', autofocus: true, onclick: () => dialog.close() }, 'Keep the restriction'),
+      h('button', { type: 'button', class: 'primary destructive', onclick: () => dialog.close('widen') }, 'Widen access')))]);
+  dialog.setAttribute('aria-labelledby', 'widening-title');
+  dialog.addEventListener('close', () => {
+    dialog.remove();
+    resolve(dialog.returnValue === 'widen');
+  });
+  dialog.showModal();
+}));
 
 /** @param {Action} action */
 function openDialog(action) {

@@ -42,7 +42,7 @@ export const updateHistory = (updates, { showStack = false } = {}) => table({
   columns: [
     showStack && { title: 'Stack', cell: ({ Stack }) => (Stack.startsWith('service:') ? Stack.replace(':', ' ') : link(Stack, 'stack', Stack)) },
     { title: 'Number', style: 'number', cell: (update) => update.Number },
-    { title: 'Update to', cell: (update) => [target(update), h('small', {}, update.Changes?.join('; '))] },
+    { title: 'Update to', cell: (update) => [target(update), h('small', {}, [...update.Changes ?? [], ...update.ExposureChanges ?? []].join('; '))] },
     { title: 'Result', cell: (update) => outcome(update.Phase, update.Finished ? update.Error : update.Status) },
     { title: 'Started', style: 'number', cell: (update) => relativeTime(update.StartedAt) },
   ],

@@ -1,0 +1,24 @@
+package io.skep.cli.command;
+
+import io.skep.common.ControlCharacters;
+import io.skep.http.WideningConsent;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+
+/**
+ * Warns that a change widens access, and asks on a terminal. A script continues, as it did with earlier releases.
+ *
+ * @param confirmed whether the command has {@code --yes}
+ */
+public record WideningPrompt(CommandContext terminal, boolean confirmed) implements WideningConsent {
+    @Override
+    public boolean accepts(List<String> warnings) throws IOException {
+        boolean asks = !confirmed && CommandContext.hasTerminal();
+        // A question needs its reason also if standard error is redirected.
+        PrintWriter out = asks ? terminal.out() : terminal.err();
+        warnings.forEach(warning -> out.println("WARNING: " + ControlCharacters.escape(warning)));
+        out.flush();
+        return !asks || Confirmation.ask(terminal);
+    }
+}

@@ -99,7 +99,7 @@ class AppLoginTest {
                             "-HSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ=="))
                     .contains(UNAUTHORIZED);
 
-            // A sibling needs no second login, but its page cannot use the first name's cookie.
+            // A sibling needs no second login, but its WebSocket cannot use the first name's cookie.
             guest.open(NOTES);
             guest.awaitText("host: notes.apps.home", "remote-user: anna");
             guest.run(OPEN_SOCKET);
@@ -109,6 +109,8 @@ class AppLoginTest {
             guest.open(PHOTOS);
             guest.run(OPEN_SOCKET);
             guest.awaitText("socket echoes");
+            // This reloads HAProxy, and leaves the socket in the replaced process.
+            manager.skep("dashboard", "up", "skep.home", "--public-login").expect();
             String other = token(cluster, "carl");
             manager.skep("user", "rm", "carl").expect();
             assertThat(get(cluster, PHOTOS, other)).contains(UNAUTHORIZED);

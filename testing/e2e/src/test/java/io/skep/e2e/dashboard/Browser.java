@@ -158,6 +158,12 @@ final class Browser implements AutoCloseable {
                 + ((Map<?, ?>) Objects.requireNonNull(send("GET", session + "/cookie/" + name, Map.of()))).get("value");
     }
 
+    /** Returns the page's web app manifest, which the browser fetches as it does to install the app. */
+    String manifest() {
+        return String.valueOf(
+                ((Map<?, ?>) Objects.requireNonNull(devTools("Page.getAppManifest", Map.of()))).get("data"));
+    }
+
     void open(String url) {
         send("POST", session + "/url", Map.of("url", url));
     }

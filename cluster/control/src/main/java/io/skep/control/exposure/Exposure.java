@@ -53,6 +53,14 @@ public final class Exposure {
                         entrance(route, specs.getOrDefault(route.getServiceName(), ServiceSpec.getDefaultInstance()));
                 byRoute.put(route, entrance);
                 add(entrance);
+                if (route.getDashboard() && route.getLanOnly() && settings.getLoginPublic()) {
+                    add(entrance(
+                            route.toBuilder()
+                                    .setPath("/login.html")
+                                    .setLanOnly(false)
+                                    .build(),
+                            ServiceSpec.getDefaultInstance()));
+                }
             }
         }
         services.stream()

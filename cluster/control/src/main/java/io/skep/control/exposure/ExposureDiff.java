@@ -160,7 +160,9 @@ public final class ExposureDiff {
 
     /** Returns a bounded number of lines about the restrictions that the change weakens. */
     public List<String> warnings() {
-        return bounded(Stream.concat(newLanSubnets(), widenings().stream().map(Widening::text)));
+        return bounded(Stream.of(
+                        newPublicLogin(), newLanSubnets(), widenings().stream().map(Widening::text))
+                .flatMap(lines -> lines));
     }
 
     List<Widening> widenings() {
@@ -169,6 +171,16 @@ public final class ExposureDiff {
 
     Exposure after() {
         return after;
+    }
+
+    private Stream<String> newPublicLogin() {
+        boolean wasPrivate = !oldSettings.getDashboardHost().isEmpty()
+                && !oldSettings.getDashboardPublic()
+                && !oldSettings.getLoginPublic();
+        return wasPrivate && newSettings.getLoginPublic() && !newSettings.getDashboardPublic()
+                ? Stream.of("the login page of " + newSettings.getDashboardHost()
+                        + " opens to the internet; it was restricted to the LAN")
+                : Stream.empty();
     }
 
     private Stream<String> newLanSubnets() {

@@ -1,27 +1,18 @@
 package io.skep.control.exposure;
 
-import io.skep.wire.ServiceSpec;
-import java.util.List;
-import io.skep.control.command.LabelSpelling;
-import org.junit.jupiter.api.Test;
-import java.util.stream.Collectors;
-import io.skep.wire.ChangeServiceState;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.time.Duration;
-import io.skep.control.TestCluster;
-import io.skep.control.ControlFixtures;
-import io.skep.wire.StackUpdate.Phase;
-import io.skep.wire.UpdateConfig;
-import io.skep.wire.VolumeOperation;
-import io.skep.wire.VolumeReport;
-import io.skep.wire.StartStackUpdate;
-import io.skep.wire.UpdateProxy;
-import io.skep.wire.NodeRole;
-import io.skep.wire.Command;
-
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.control.command.LabelSpelling;
+import io.skep.wire.ChangeServiceState;
+import io.skep.wire.Command;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateProxy;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which changes and specs get a warning. {@link RoutedStack} explains the notation. */
 final class ExposureDiffTest {
@@ -79,7 +70,8 @@ final class ExposureDiffTest {
             """)
     void warnsOfAWayAroundARestriction(String labels, String open) {
         stack.deploy("app:1", labels);
-        assertThat(addresses(ExposureWarnings.of(stack.state(), stack.web(), List.of()))).isEqualTo(open);
+        assertThat(addresses(ExposureWarnings.of(stack.state(), stack.web(), List.of())))
+                .isEqualTo(open);
     }
 
     @Test
@@ -89,10 +81,15 @@ final class ExposureDiffTest {
         spec.getAnnotationsBuilder().putLabels("io.skep.login", "all");
         spec.getTaskBuilder().getContainerBuilder().putLabels("io.skep.proxy.access", "lan");
 
-        assertThat(stack.update(spec)).containsExactly("https://a.org opens to anyone on the internet; it was restricted to all users on the internet");
-        assertThat(stack.last().getExposureChangesList()).containsExactly("https://a.org of shop_web: all users on the internet -> anyone on the internet");
-        assertThat(LabelSpelling.ineffectiveRestrictions(spec.build())).containsExactly("io.skep.login", "io.skep.proxy.access");
-        assertThat(LabelSpelling.warnings(stack.state(), spec.build())).anyMatch(warning -> warning.endsWith("did you mean io.skep.proxy.login?"));
+        assertThat(stack.update(spec))
+                .containsExactly(
+                        "https://a.org opens to anyone on the internet; it was restricted to all users on the internet");
+        assertThat(stack.last().getExposureChangesList())
+                .containsExactly("https://a.org of shop_web: all users on the internet -> anyone on the internet");
+        assertThat(LabelSpelling.ineffectiveRestrictions(spec.build()))
+                .containsExactly("io.skep.login", "io.skep.proxy.access");
+        assertThat(LabelSpelling.warnings(stack.state(), spec.build()))
+                .anyMatch(warning -> warning.endsWith("did you mean io.skep.proxy.login?"));
     }
 
     @ParameterizedTest
@@ -103,10 +100,13 @@ final class ExposureDiffTest {
         if (proxy) {
             down.getUpdateProxyBuilder();
         } else {
-            down.getChangeServiceStateBuilder().setServiceId(stack.web().getId()).setAction(ChangeServiceState.Action.DOWN);
+            down.getChangeServiceStateBuilder()
+                    .setServiceId(stack.web().getId())
+                    .setAction(ChangeServiceState.Action.DOWN);
         }
         assertThat(stack.warningsOf(down)).isEmpty();
-        assertThat(addresses(stack.update(RoutedStack.spec("web", "app:1", "login=none")))).isEqualTo("a.org");
+        assertThat(addresses(stack.update(RoutedStack.spec("web", "app:1", "login=none"))))
+                .isEqualTo("a.org");
     }
 
     @Test
@@ -124,6 +124,8 @@ final class ExposureDiffTest {
     }
 
     private static String addresses(List<String> warnings) {
-        return warnings.stream().map(warning -> warning.replaceAll("https://| (opens|is open) to .*", "")).collect(Collectors.joining(", "));
+        return warnings.stream()
+                .map(warning -> warning.replaceAll("https://| (opens|is open) to .*", ""))
+                .collect(Collectors.joining(", "));
     }
 }

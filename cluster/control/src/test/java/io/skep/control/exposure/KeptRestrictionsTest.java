@@ -1,32 +1,23 @@
 package io.skep.control.exposure;
 
-import io.skep.store.ClusterState;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.skep.control.model.TaskStates;
-import io.skep.wire.Service;
-import org.junit.jupiter.api.Test;
-import io.skep.wire.ServiceSpec;
-import java.util.List;
 import io.skep.property.Property;
+import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Random;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.time.Duration;
-import io.skep.control.TestCluster;
-import io.skep.control.ControlFixtures;
+import io.skep.wire.Command;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.UpdateConfig;
-import io.skep.wire.VolumeOperation;
-import io.skep.wire.VolumeReport;
-import io.skep.wire.StartStackUpdate;
-import io.skep.wire.UpdateProxy;
-import io.skep.wire.NodeRole;
-import io.skep.wire.Command;
-
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Updates that change the exposure, and fail. {@link RoutedStack} explains the notation. */
 final class KeptRestrictionsTest {
@@ -80,13 +71,21 @@ final class KeptRestrictionsTest {
     void aNewServiceStaysIfADeviceWouldGetItsRequests() {
         RoutedStack stack = new RoutedStack();
         Command.Builder device = Command.newBuilder();
-        device.getUpdateProxyBuilder().setOnlyRoutes(true).addPutRoutesBuilder().setName("a.org").setUrl("http://192.168.1.5");
+        device.getUpdateProxyBuilder()
+                .setOnlyRoutes(true)
+                .addPutRoutesBuilder()
+                .setName("a.org")
+                .setUrl("http://192.168.1.5");
         stack.run(device);
         stack.deploy("app:1", "-");
 
-        assertThat(stack.deploy(RoutedStack.BROKEN, "- & path=/x login=all").getNotesList()).containsExactly("the rollback keeps https://a.org/x restricted to all users on the internet");
+        assertThat(stack.deploy(RoutedStack.BROKEN, "- & path=/x login=all").getNotesList())
+                .containsExactly("the rollback keeps https://a.org/x restricted to all users on the internet");
         assertThat(stack.exposure()).contains("a.org/x: all users");
-        assertThat(stack.state().services().values()).filteredOn(Service::getStopped).map(DisplayFormat::serviceName).containsExactly("shop_side");
+        assertThat(stack.state().services().values())
+                .filteredOn(Service::getStopped)
+                .map(DisplayFormat::serviceName)
+                .containsExactly("shop_side");
     }
 
     @Property(tries = 40)
@@ -109,7 +108,9 @@ final class KeptRestrictionsTest {
                 Entrance now = Exposure.of(stack.state()).at(host, path);
                 Entrance was = Exposure.of(failed).at(host, path);
                 assertThat(now == null).as(label).isEqualTo(earlier.at(host, path) == null);
-                assertThat(now == null || was == null || was.audience().includes(now.audience())).as(label).isTrue();
+                assertThat(now == null || was == null || was.audience().includes(now.audience()))
+                        .as(label)
+                        .isTrue();
             }
         }
         assertRestored(stack);
@@ -120,7 +121,12 @@ final class KeptRestrictionsTest {
         Collections.shuffle(paths, random);
         StringBuilder labels = new StringBuilder();
         for (String route : List.of("", "m.", "n.").subList(0, 1 + random.nextInt(3))) {
-            for (String choices : List.of("host=a.org|a.org,a.home|*.b.org|x.b.org", "login=none|all|anna|anna,ben", "access=lan|public", "options=hsts|strip-path", "port=80|81")) {
+            for (String choices : List.of(
+                    "host=a.org|a.org,a.home|*.b.org|x.b.org",
+                    "login=none|all|anna|anna,ben",
+                    "access=lan|public",
+                    "options=hsts|strip-path",
+                    "port=80|81")) {
                 String[] parts = choices.split("[=|]", -1);
                 if (random.nextBoolean()) {
                     labels.append(route + parts[0] + "=" + parts[1 + random.nextInt(parts.length - 1)] + " ");
@@ -133,7 +139,9 @@ final class KeptRestrictionsTest {
 
     /** The old image runs, and the labels mean what is stored, so that scaling the service opens nothing. */
     private static void assertRestored(RoutedStack stack) {
-        assertThat(stack.cluster.tasks(TaskStates::isServing)).map(task -> task.getSpec().getContainer().getImage()).containsExactly("app:1");
+        assertThat(stack.cluster.tasks(TaskStates::isServing))
+                .map(task -> task.getSpec().getContainer().getImage())
+                .containsExactly("app:1");
         ServiceSpec stored = stack.web().getSpec();
         stack.update(stored.toBuilder());
         assertThat(stack.web().getSpec()).isEqualTo(stored);

@@ -1,31 +1,29 @@
 package io.skep.control.exposure;
 
-import io.skep.store.ClusterState;
-import io.skep.control.access.CallerPermissions;
-import io.skep.wire.StackUpdate;
-import io.skep.wire.Service;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.skep.common.label.SkepLabel;
-import java.util.Objects;
-import io.skep.control.proxy.ProxyLabels;
-import java.util.stream.Collectors;
-import io.skep.wire.ServiceSpec;
-import io.skep.store.FeatureLevel;
-import io.skep.control.volume.node.VolumeOperations;
-import io.skep.control.model.StackUpdates;
-import java.util.List;
-import java.time.Duration;
-import io.skep.control.TestCluster;
 import io.skep.control.ControlFixtures;
-import io.skep.wire.StackUpdate.Phase;
-import io.skep.wire.UpdateConfig;
-import io.skep.wire.VolumeOperation;
-import io.skep.wire.VolumeReport;
+import io.skep.control.TestCluster;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.StackUpdates;
+import io.skep.control.proxy.ProxyLabels;
+import io.skep.control.volume.node.VolumeOperations;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.Command;
+import io.skep.wire.NodeRole;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.StartStackUpdate;
 import io.skep.wire.UpdateProxy;
-import io.skep.wire.NodeRole;
-import io.skep.wire.Command;
-
-import static org.assertj.core.api.Assertions.assertThat;
+import io.skep.wire.VolumeOperation;
+import io.skep.wire.VolumeReport;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
 
 /**
  * The stack shop, on a cluster with the proxy. A text describes its services web and side, separated by "&": each word
@@ -35,17 +33,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 final class RoutedStack {
     static final String BROKEN = "app:broken";
 
-    final TestCluster cluster = new TestCluster(1, ControlFixtures.node("a").setRole(NodeRole.MANAGER).build());
+    final TestCluster cluster = new TestCluster(
+            1, ControlFixtures.node("a").setRole(NodeRole.MANAGER).build());
 
     RoutedStack() {
         cluster.rejectedImages.add(BROKEN);
-        cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT).getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "1"));
+        cluster.node(
+                "a",
+                node -> node.getDescriptionBuilder()
+                        .setFeatureLevel(FeatureLevel.CURRENT)
+                        .getEngineBuilder()
+                        .putLabels(SkepLabel.VERSION.key(), "1")
+                        .addPluginsBuilder()
+                        .setType("Network")
+                        .setName("macvlan"));
         Command.Builder network = Command.newBuilder();
-        network.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(ControlFixtures.name("ingress")).setIngress(true);
+        network.getCreateNetworkBuilder()
+                .getSpecBuilder()
+                .setAnnotations(ControlFixtures.name("ingress"))
+                .setIngress(true);
         run(network);
-        network.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(ControlFixtures.name("lan")).setIngress(false).getDriverConfigBuilder().setName("macvlan");
+        network.getCreateNetworkBuilder()
+                .getSpecBuilder()
+                .setAnnotations(ControlFixtures.name("lan"))
+                .setIngress(false)
+                .getDriverConfigBuilder()
+                .setName("macvlan");
         run(network);
-        run(Command.newBuilder().setUpdateProxy(UpdateProxy.newBuilder().setEnabled(true).setLanDomain("home")));
+        run(Command.newBuilder()
+                .setUpdateProxy(UpdateProxy.newBuilder().setEnabled(true).setLanDomain("home")));
     }
 
     static ServiceSpec.Builder spec(String name, String image, String words) {
@@ -55,13 +71,17 @@ final class RoutedStack {
         for (String word : ((words.contains("=") ? "host=a.org port=80 " : "") + words).split(" ", -1)) {
             String[] parts = word.split("[=:]", -1);
             if (word.contains("=")) {
-                spec.getAnnotationsBuilder().putLabels(ProxyLabels.PREFIX + parts[0], word.substring(parts[0].length() + 1));
+                spec.getAnnotationsBuilder()
+                        .putLabels(ProxyLabels.PREFIX + parts[0], word.substring(parts[0].length() + 1));
             } else if (word.startsWith("@")) {
                 spec.getTaskBuilder().addNetworksBuilder().setTarget(word.substring(1));
             } else if (parts.length == 3) {
                 spec.getAnnotationsBuilder().putLabels(SkepLabel.PORTS.key(), word);
             } else if (parts.length == 2) {
-                spec.getEndpointBuilder().addPortsBuilder().setPublishedPort(Integer.parseInt(parts[0])).setTargetPort(Integer.parseInt(parts[1]));
+                spec.getEndpointBuilder()
+                        .addPortsBuilder()
+                        .setPublishedPort(Integer.parseInt(parts[0]))
+                        .setTargetPort(Integer.parseInt(parts[1]));
             }
         }
         return spec;
@@ -75,7 +95,10 @@ final class RoutedStack {
 
     void submit(String image, String services, boolean plain) {
         Command.Builder command = Command.newBuilder();
-        StartStackUpdate.Builder request = command.getChangeStackUpdateBuilder().setStack("shop").getStartBuilder().setPlain(plain);
+        StartStackUpdate.Builder request = command.getChangeStackUpdateBuilder()
+                .setStack("shop")
+                .getStartBuilder()
+                .setPlain(plain);
         String[] parts = services.split("&", -1);
         request.addServices(spec("web", image, parts[0]));
         if (parts.length > 1) {
@@ -102,9 +125,13 @@ final class RoutedStack {
 
     /** Updates a service as the docker CLI does, and returns the warnings. */
     List<String> update(ServiceSpec.Builder spec) {
-        Service service = Objects.requireNonNull(state().services().byName(spec.getAnnotations().getName()));
+        Service service = Objects.requireNonNull(
+                state().services().byName(spec.getAnnotations().getName()));
         Command.Builder command = Command.newBuilder();
-        command.getUpdateServiceBuilder().setServiceId(service.getId()).setServiceVersion(service.getMeta().getVersion()).setSpec(spec);
+        command.getUpdateServiceBuilder()
+                .setServiceId(service.getId())
+                .setServiceVersion(service.getMeta().getVersion())
+                .setSpec(spec);
         return warningsOf(command);
     }
 
@@ -117,8 +144,14 @@ final class RoutedStack {
     /** The node pulls images at once. */
     void run(Command.Builder command) {
         assertThat(cluster.rejection(command)).isNull();
-        VolumeOperations.ofNode(state(), "a").stream().filter(VolumeOperation::hasPull)
-                .forEach(pull -> run(Command.newBuilder().setReportVolume(VolumeReport.newBuilder().setNodeId("a").setStack(pull.getStack()).setOperationId(pull.getId()).setState(VolumeReport.State.SUCCEEDED))));
+        VolumeOperations.ofNode(state(), "a").stream()
+                .filter(VolumeOperation::hasPull)
+                .forEach(pull -> run(Command.newBuilder()
+                        .setReportVolume(VolumeReport.newBuilder()
+                                .setNodeId("a")
+                                .setStack(pull.getStack())
+                                .setOperationId(pull.getId())
+                                .setState(VolumeReport.State.SUCCEEDED))));
     }
 
     ClusterState state() {
@@ -135,6 +168,10 @@ final class RoutedStack {
 
     /** Returns all entrances, sorted and in words. */
     String exposure() {
-        return Exposure.of(state()).entrances().stream().map(entrance -> entrance.address().replace("https://", "") + ": " + entrance.audience().text()).sorted().collect(Collectors.joining("; "));
+        return Exposure.of(state()).entrances().stream()
+                .map(entrance -> entrance.address().replace("https://", "") + ": "
+                        + entrance.audience().text())
+                .sorted()
+                .collect(Collectors.joining("; "));
     }
 }

@@ -1,6 +1,8 @@
 package io.skep.api.proxy;
 
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.WideningGuard;
+import io.skep.api.http.Call;
 import io.skep.api.http.Router;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Hint;
@@ -61,20 +63,24 @@ public final class ProxyEndpoints {
 
     public void addTo(Router router) {
         router.add(HttpsProxyRoutes.STATUS, _ -> status());
-        router.add(HttpsProxyRoutes.ENABLE, call -> update(read(call.body())));
-        router.add(HttpsProxyRoutes.DISABLE, _ -> update(UpdateProxy.getDefaultInstance()));
+        router.add(HttpsProxyRoutes.ENABLE, call -> update(call.raw(), read(call.body())));
+        router.add(HttpsProxyRoutes.DISABLE, call -> update(call.raw(), UpdateProxy.getDefaultInstance()));
         router.add(
                 HttpsProxyRoutes.PUT_ROUTE,
-                call -> update(UpdateProxy.newBuilder()
-                        .setOnlyRoutes(true)
-                        .addPutRoutes(RoutingJson.route(call.body()))
-                        .build()));
+                call -> update(
+                        call.raw(),
+                        UpdateProxy.newBuilder()
+                                .setOnlyRoutes(true)
+                                .addPutRoutes(RoutingJson.route(call.body()))
+                                .build()));
         router.add(
                 HttpsProxyRoutes.REMOVE_ROUTE,
-                call -> update(UpdateProxy.newBuilder()
-                        .setOnlyRoutes(true)
-                        .addRemoveRoutes(call.query().name())
-                        .build()));
+                call -> update(
+                        call.raw(),
+                        UpdateProxy.newBuilder()
+                                .setOnlyRoutes(true)
+                                .addRemoveRoutes(call.query().name())
+                                .build()));
     }
 
     private static UpdateProxy read(ProxyChange in) {
@@ -98,8 +104,8 @@ public final class ProxyEndpoints {
         return change.build();
     }
 
-    private ProxyDetails update(UpdateProxy change) {
-        asCaller.execute(command -> command.setUpdateProxy(change));
+    private ProxyDetails update(Call call, UpdateProxy change) {
+        WideningGuard.execute(asCaller, call, command -> command.setUpdateProxy(change));
         return status();
     }
 

@@ -1,21 +1,21 @@
 package io.skep.e2e.dashboard;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.Shell;
+import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
-import org.junit.jupiter.api.Test;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import io.skep.e2e.proxy.ProxyLab;
-import io.skep.e2e.lab.Shell;
-import io.skep.e2e.lab.LabHost;
-import io.skep.e2e.lab.Lab;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Each client tries to remove an app's login, and curl judges the result. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -49,22 +49,31 @@ class WideningAccessTest {
         assertThat(diff.expect()).contains("~ Access to https://notes.home: all users on the LAN -> anyone on the LAN");
         assertThat(diff.err()).contains(opens("notes"));
 
-        for (String command : List.of("stack rollback notes", "service rollback notes_web", "compose -f " + file + " up -d")) {
+        for (String command :
+                List.of("stack rollback notes", "service rollback notes_web", "compose -f " + file + " up -d")) {
             assertDeclined(command, opens("notes"));
         }
         await("notes", CLOSED);
         assertThat(onTerminal("y", "stack rollback notes").expect()).containsOnlyOnce(opens("notes"));
         await("notes", "hello");
-        assertThat(manager.skep("stack", "history", "notes").expect()).contains("Deployment 2: https://notes.home of notes_web: anyone on the LAN -> all users on the LAN", "Deployment 3: WARNING: " + opens("notes"));
+        assertThat(manager.skep("stack", "history", "notes").expect())
+                .contains(
+                        "Deployment 2: https://notes.home of notes_web: anyone on the LAN -> all users on the LAN",
+                        "Deployment 3: WARNING: " + opens("notes"));
 
         addLogin("notes_web");
-        assertThat(onTerminal("n", "service update --yes --label-rm io.skep.proxy.login notes_web").expect()).containsOnlyOnce(opens("notes")).doesNotContain("Continue?");
+        assertThat(onTerminal("n", "service update --yes --label-rm io.skep.proxy.login notes_web")
+                        .expect())
+                .containsOnlyOnce(opens("notes"))
+                .doesNotContain("Continue?");
         addLogin("notes_web");
         Shell.Result docker = manager.docker("service", "rollback", "-d", "notes_web");
         assertThat(docker.expect() + docker.err()).contains(opens("notes"));
         addLogin("notes_web");
         Shell.Result script = deploy(file);
-        assertThat(script.expect()).contains("did you mean io.skep.proxy.login?", "despite the label io.skep.login").doesNotContain(opens("notes"));
+        assertThat(script.expect())
+                .contains("did you mean io.skep.proxy.login?", "despite the label io.skep.login")
+                .doesNotContain(opens("notes"));
         assertThat(script.err()).contains(opens("notes"));
     }
 
@@ -72,10 +81,12 @@ class WideningAccessTest {
     void aFailedUpdateKeepsItsLoginUntilTheDashboardRemovesIt() throws Exception {
         deploy(write("wiki", SERVER, "")).expect();
         Shell.Result failed = deploy(write("wiki", "exit 1", LOGIN));
-        assertThat(failed.expectFailure() + failed.out()).contains("it runs the previous version", "the rollback keeps https://wiki.home restricted");
+        assertThat(failed.expectFailure() + failed.out())
+                .contains("it runs the previous version", "the rollback keeps https://wiki.home restricted");
         await("wiki", CLOSED);
 
-        manager.docker("service", "update", "-d", "--label-rm=io.skep.proxy.login", "wiki_web").expect();
+        manager.docker("service", "update", "-d", "--label-rm=io.skep.proxy.login", "wiki_web")
+                .expect();
         addLogin("wiki_web");
         lab.add(PasskeyLogin.BROWSER_HOST);
         cluster.awaitResponse(manager.address(), PasskeyLogin.ORIGIN + "/login.html", "<title>Log in");
@@ -110,18 +121,23 @@ class WideningAccessTest {
     @Test
     void removalsAndSettingsAreAnnounced() throws IOException {
         Path file = write("shop", SERVER, "");
-        Files.writeString(file, service("admin", "shop", SERVER, LOGIN + ", io.skep.proxy.path: /admin") + "    depends_on: [web]\n", StandardOpenOption.APPEND);
+        Files.writeString(
+                file,
+                service("admin", "shop", SERVER, LOGIN + ", io.skep.proxy.path: /admin") + "    depends_on: [web]\n",
+                StandardOpenOption.APPEND);
         deploy(file).expect();
         assertDeclined("service rm shop_admin", "https://shop.home/admin opens to anyone");
         assertDeclined("proxy up --lan-subnet 203.0.113.0/24", "https://shop.home opens to anyone in 203.0.113.0/24");
         assertDeclined("dashboard up skep.home --public", "https://skep.home opens to all users on the internet");
+        assertDeclined("dashboard up skep.home --public-login", "the login page of skep.home opens to the internet");
         assertThat(onTerminal("n", "compose -f " + file + " down").expect()).doesNotContain("opens to");
         deploy(file).expect();
         assertThat(onTerminal("n", "stack rm shop").expect()).doesNotContain("opens to");
 
         String device = "http://" + manager.address() + ":8099";
         manager.skep("proxy", "route", "add", "nas.home", device, "--login=all").expect();
-        assertThat(manager.skep("proxy", "route", "add", "nas.home", device).err()).contains(opens("nas"));
+        assertThat(manager.skep("proxy", "route", "add", "nas.home", device).err())
+                .contains(opens("nas"));
     }
 
     private static String opens(String name) {
@@ -135,12 +151,20 @@ class WideningAccessTest {
     }
 
     private Shell.Result onTerminal(String answer, String command) {
-        return Shell.run(Shell.COMMAND_TIMEOUT, Map.of("DOCKER_HOST", manager.socket(), "TERM", "dumb"),
-                List.of("sh", "-c", "echo $0 | script -qec \"$1\" /dev/null", answer, System.getProperty("skep.home") + "/bin/skep " + command));
+        return Shell.run(
+                Shell.COMMAND_TIMEOUT,
+                Map.of("DOCKER_HOST", manager.socket(), "TERM", "dumb"),
+                List.of(
+                        "sh",
+                        "-c",
+                        "echo $0 | script -qec \"$1\" /dev/null",
+                        answer,
+                        System.getProperty("skep.home") + "/bin/skep " + command));
     }
 
     private void addLogin(String service) {
-        manager.skep("service", "update", "--label-add=io.skep.proxy.login=all", service).expect();
+        manager.skep("service", "update", "--label-add=io.skep.proxy.login=all", service)
+                .expect();
     }
 
     private void await(String name, String response) {
@@ -160,7 +184,8 @@ class WideningAccessTest {
 
     private Path write(String stack, String command, String labels) throws IOException {
         Path directory = Files.createDirectories(lab.state().resolve(stack));
-        return Files.writeString(directory.resolve("compose.yaml"), "services:\n" + service("web", stack, command, labels));
+        return Files.writeString(
+                directory.resolve("compose.yaml"), "services:\n" + service("web", stack, command, labels));
     }
 
     private static String service(String name, String host, String command, String labels) {

@@ -43,7 +43,7 @@ public final class ObjectTable<T extends Message> {
         return new ObjectTable<>(kind, byId, idByName, viewer);
     }
 
-    boolean isUnfiltered() {
+    public boolean isUnfiltered() {
         return view == null;
     }
 

@@ -1,5 +1,6 @@
 package io.skep.apitypes.dashboard;
 
+import io.skep.apitypes.json.OmitEmpty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -7,11 +8,13 @@ import org.jspecify.annotations.Nullable;
  * A user to invite.
  *
  * @param user the user's name
- * @param role {@code guest}, {@code viewer} (the default), {@code operator} or {@code admin}
+ * @param role {@code guest}, {@code viewer}, {@code operator} or {@code admin}; the default is {@code viewer}, or the
+ *     {@code DefaultRole} of a known user
  * @param stacks the stacks that the role is limited to; empty for the whole cluster
  * @param allowed extra permissions, as for {@code --allow}
  * @param invitationLifetime in nanoseconds, up to 7 days; the default is 1 hour
  * @param sessionLifetime in nanoseconds, up to 90 days; the default is 24 hours
+ * @param name a name for the passkey, such as {@code phone}
  */
 public record InvitationRequest(
         String user,
@@ -19,4 +22,5 @@ public record InvitationRequest(
         List<String> stacks,
         List<String> allowed,
         @Nullable Long invitationLifetime,
-        @Nullable Long sessionLifetime) {}
+        @Nullable Long sessionLifetime,
+        @OmitEmpty String name) {}

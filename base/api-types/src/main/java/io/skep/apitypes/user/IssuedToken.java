@@ -1,5 +1,7 @@
 package io.skep.apitypes.user;
 
+import io.skep.apitypes.json.OmitEmpty;
+
 /**
  * A new token for an app.
  *
@@ -17,6 +19,7 @@ public record IssuedToken(String id, String token) {
      * The app that a token is for.
      *
      * @param host the app's HTTPS name
+     * @param name a name for the token, such as {@code phone}
      */
-    public record Request(String host) {}
+    public record Request(String host, @OmitEmpty String name) {}
 }

@@ -2,6 +2,7 @@ package io.skep.cli.dashboard;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.user.UserInviteCommand;
 import io.skep.dashboard.DashboardServer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,7 +49,7 @@ public final class DashboardCommand implements Callable<Integer> {
         return new CommandLine(new DashboardCommand(terminal, keyboard))
                 .addSubcommand(new DashboardUpCommand(terminal))
                 .addSubcommand(new DashboardDownCommand(terminal))
-                .addSubcommand(new DashboardInviteCommand(terminal))
+                .addSubcommand(UserInviteCommand.forDashboard(terminal))
                 .addSubcommand(new DashboardListCommand(terminal))
                 .addSubcommand(new DashboardRevokeCommand(terminal));
     }

@@ -22,7 +22,7 @@ import picocli.CommandLine.Mixin;
 /** {@code skep dashboard ls}: lists the logins. */
 @Command(
         name = "ls",
-        description = "List the dashboard's invitations and logins.",
+        description = {"List the dashboard's invitations and logins.", "\"skep user ls\" also lists files and tokens."},
         footer = "skep dashboard ls",
         mixinStandardHelpOptions = true)
 final class DashboardListCommand implements Callable<Integer> {

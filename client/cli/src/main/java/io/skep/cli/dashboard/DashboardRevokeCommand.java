@@ -13,7 +13,10 @@ import picocli.CommandLine.Parameters;
 /** {@code skep dashboard revoke}: removes logins. */
 @Command(
         name = "revoke",
-        description = "Revoke all logins of a user, or one login, and end their sessions.",
+        description = {
+            "Revoke all logins of a user, or one login, and end their sessions.",
+            "\"skep user rm\" also revokes files."
+        },
         footer = "skep dashboard revoke anna",
         mixinStandardHelpOptions = true)
 final class DashboardRevokeCommand implements Callable<Integer> {

@@ -5,6 +5,8 @@ import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.certs.TextDecoder;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.cli.user.UserDirectory;
+import io.skep.common.network.UserNames;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -103,6 +106,14 @@ final class RouteAddCommand implements Callable<Integer> {
         daemon.api().call(HttpsProxyRoutes.PUT_ROUTE.at().withBody(new DeviceRoute(name, url, settings)));
         daemon.awaitApplied("proxy");
         ProxyStatusCommand.print(terminal.out(), daemon.api().call(HttpsProxyRoutes.STATUS.at()));
+        if (!login.strip().matches("(?i)|all|none")) {
+            UserDirectory.read(daemon)
+                    .warnOfUnknownLogins(
+                            terminal,
+                            Stream.of(login.split("[,\\s]+", -1))
+                                    .filter(UserNames::isValid)
+                                    .toList());
+        }
         return CommandLine.ExitCode.OK;
     }
 

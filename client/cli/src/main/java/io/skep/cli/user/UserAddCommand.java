@@ -4,6 +4,7 @@ import io.skep.apitypes.access.AccessRoutes;
 import io.skep.apitypes.access.AccessSettings;
 import io.skep.apitypes.access.RoleGrant;
 import io.skep.apitypes.address.AddressRoutes;
+import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.user.NewUser;
 import io.skep.apitypes.user.UserRoutes;
 import io.skep.certs.CredentialException;
@@ -22,7 +23,6 @@ import io.skep.provision.apply.OwnerAccess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -37,13 +37,14 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "add",
         description = {
-            "Give a person a role, and write the file with which skep and docker connect.",
-            "Enables access control. The role replaces the user's previous rules; earlier files stay valid."
+            "Write a file with which a user connects skep and docker.",
+            "Enables access control. Earlier files stay valid, and get the same role."
         },
-        footer = {"skep user add anna", "skep user add ben --role operator --stack shop"},
+        footer = {"skep user add anna --name laptop", "skep user add ben --role operator --stack shop"},
         mixinStandardHelpOptions = true)
 final class UserAddCommand implements Callable<Integer> {
     private static final int PORT_MAX = 65_535;
+    private static final int KEEP_RULES_LEVEL = 7;
 
     private final CommandContext terminal;
 
@@ -56,17 +57,8 @@ final class UserAddCommand implements Callable<Integer> {
     @Parameters(paramLabel = "USER", description = "Name of the user")
     private String user = "";
 
-    @Option(names = "--role", paramLabel = "ROLE", description = "viewer, operator or admin (default: viewer)")
-    private String role = "viewer";
-
-    @Option(names = "--stack", paramLabel = "STACK", description = "Limit the role to this stack (repeatable)")
-    private List<String> stacks = new ArrayList<>();
-
-    @Option(
-            names = "--allow",
-            paramLabel = "GRANT",
-            description = "Further permission, as in skep access grant (repeatable)")
-    private List<String> allowed = new ArrayList<>();
+    @Mixin
+    private CredentialOptions credential = new CredentialOptions();
 
     @Option(
             names = "--address",
@@ -88,14 +80,18 @@ final class UserAddCommand implements Callable<Integer> {
         this.terminal = terminal;
     }
 
-    @Override
-    public Integer call() throws IOException, CredentialException {
+    static void checkUserName(String user) throws IOException {
         if (!UserNames.isValid(user)) {
             throw new IOException("invalid user name \"" + user + "\": expected " + UserNames.EXPECTED);
         }
         if (user.equals(ClusterCertificates.OWNER)) {
             throw new IOException("invalid user name \"" + user + "\": reserved for the cluster's owner");
         }
+    }
+
+    @Override
+    public Integer call() throws IOException, CredentialException {
+        checkUserName(user);
         if (port < 1 || port > PORT_MAX) {
             throw new IOException("invalid --port " + port + ": expected 1 to " + PORT_MAX);
         }
@@ -104,6 +100,9 @@ final class UserAddCommand implements Callable<Integer> {
             throw new IOException(file + " already exists; remove it, or choose another file with --output");
         }
         AccessSettings access = daemon.api().call(AccessRoutes.LIST.at());
+        UserDirectory users = UserDirectory.read(daemon);
+        RoleChoice choice = chooseRole(users);
+        RoleGrant role = choice.first();
         CertificateDirectory directory = authority.openFor(terminal, daemon.clusterName());
         List<CertificateDirectory.Entry> certificates = directory.list();
         String cluster = daemon.clusterName().isEmpty() ? "skep" : daemon.clusterName();
@@ -122,10 +121,12 @@ final class UserAddCommand implements Callable<Integer> {
                             .at()
                             .withBody(new NewUser(
                                     user,
-                                    role,
-                                    stacks,
-                                    allowed,
-                                    context.identity().fingerprint())));
+                                    role.role(),
+                                    role.stacks(),
+                                    role.allowed(),
+                                    context.identity().fingerprint(),
+                                    credential.name(),
+                                    keepsRules(choice))));
         } catch (IOException e) {
             // Without access control, the file would make its holder an administrator.
             Files.delete(file);
@@ -140,10 +141,37 @@ final class UserAddCommand implements Callable<Integer> {
                     .println("WARNING: no server certificate of this CA names " + host + "; see \"skep certs show\"");
         }
         String name = ShellWords.quote(file.getFileName().toString());
-        terminal.out().println("Wrote " + file + ", which connects " + user + " as " + role + " to " + endpoint + ".");
+        terminal.out()
+                .println("Wrote " + file + ", which connects " + user + " as " + role.role() + " to " + endpoint + ".");
         terminal.out().println("It contains a private key: send it privately, then delete it. To use it:");
         terminal.out().println("  skep user import " + name);
+        if (role.role().equals(RoleChoice.GUEST)) {
+            UserDirectory.warn(
+                    terminal, "a guest's file has no access; change that with \"skep user role " + user + " ROLE\"");
+        }
+        users.reportCreated(terminal, daemon, user, choice);
         return CommandLine.ExitCode.OK;
+    }
+
+    private RoleChoice chooseRole(UserDirectory users) throws IOException {
+        RoleChoice choice = credential.choose(users, user, true, false);
+        // A command of 0.4.0 must not fail in the middle of an upgrade.
+        if (keepsRules(choice)
+                && !credential.asksToInherit()
+                && daemon.api().call(ClusterRoutes.FEATURES.at()).level() < KEEP_RULES_LEVEL) {
+            return new RoleChoice(
+                    List.of(RoleGrant.forStacks(user, RoleChoice.VIEWER, List.of())),
+                    "the files of " + user + " are now viewers of all stacks: they can inherit "
+                            + RoleChoice.describe(choice.roles()) + " only once all managers are upgraded");
+        }
+        return choice;
+    }
+
+    /** Returns whether the file inherits something other than one plain rule. */
+    private boolean keepsRules(RoleChoice choice) {
+        return !credential.namesRole()
+                && (!RoleChoice.isSimple(choice.roles())
+                        || choice.first().role().equals(RoleChoice.GUEST));
     }
 
     private String defaultAddress(List<CertificateDirectory.Entry> certificates) throws IOException {

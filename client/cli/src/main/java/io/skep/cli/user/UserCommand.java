@@ -9,8 +9,7 @@ import picocli.CommandLine.Spec;
 /** {@code skep user}: people and their credentials. */
 @Command(
         name = "user",
-        description = {"Give people access, and revoke it.", "For access with a browser, see \"skep dashboard invite\"."
-        },
+        description = "Manage people: their roles, passkeys, files and tokens.",
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep user add anna --role operator",
         mixinStandardHelpOptions = true)
@@ -24,9 +23,12 @@ public final class UserCommand implements Runnable {
     public static CommandLine commandLine(CommandContext terminal) {
         return new CommandLine(new UserCommand())
                 .addSubcommand(new UserAddCommand(terminal))
+                .addSubcommand(new UserInviteCommand(terminal, false))
                 .addSubcommand(new UserImportCommand(terminal))
                 .addSubcommand(new UserTokenCommand(terminal))
                 .addSubcommand(new UserListCommand(terminal))
+                .addSubcommand(new UserRoleCommand(terminal))
+                .addSubcommand(new UserRenameCommand(terminal))
                 .addSubcommand(new UserRemoveCommand(terminal));
     }
 

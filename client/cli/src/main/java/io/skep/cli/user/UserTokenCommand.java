@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code skep user token}: creates a token for one app. */
@@ -34,13 +35,18 @@ final class UserTokenCommand implements Callable<Integer> {
     @Parameters(index = "1", paramLabel = "NAME", description = "The app's HTTPS name")
     private String host = "";
 
+    @Option(names = "--name", paramLabel = "TEXT", description = "Name of the token, such as phone")
+    private String name = "";
+
     UserTokenCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() throws IOException {
-        JsonView json = daemon.api().json(UserRoutes.ADD_TOKEN.at(user).withBody(new IssuedToken.Request(host)));
+        UserDirectory users = UserDirectory.read(daemon);
+        users.checkName(name);
+        JsonView json = daemon.api().json(UserRoutes.ADD_TOKEN.at(user).withBody(new IssuedToken.Request(host, name)));
         daemon.awaitApplied("access");
         if (format.isJson()) {
             terminal.printJson(json);
@@ -49,6 +55,7 @@ final class UserTokenCommand implements Callable<Integer> {
             terminal.out().println("Skep-Token: " + token.token());
             terminal.err().println("This header is shown only once. To revoke it: skep user rm " + token.id());
         }
+        users.warnIfNew(terminal, user);
         return CommandLine.ExitCode.OK;
     }
 }

@@ -4,10 +4,12 @@ import io.skep.common.ControlCharacters;
 import io.skep.common.network.UserNames;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.Grants;
+import io.skep.control.login.CertificateUses;
 import io.skep.control.login.UserCredential;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
+import io.skep.control.model.KnownUsers;
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -22,6 +24,7 @@ import io.skep.wire.DashboardLogin;
 import io.skep.wire.RevokedCertificate;
 import io.skep.wire.UpdateAccess;
 import io.skep.wire.UserCertificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -38,26 +41,77 @@ final class AccessCommands {
     private static final Pattern SOCKET_NAME =
             Pattern.compile(CallerPermissions.SOCKET + "[a-zA-Z0-9][a-zA-Z0-9._-]{0,63}");
 
-    CommandResult update(Transaction transaction, Command command) {
+    CommandResult update(Transaction transaction, Instant now, Command command) {
         UpdateAccess change = command.getUpdateAccess();
+        UserLogins logins = new UserLogins(transaction, now);
+        if (change.hasUsedCertificate()) {
+            CertificateUses.after(transaction.state(), change.getUsedCertificate(), now)
+                    .ifPresent(logins::putRecord);
+            return CommandResults.empty();
+        }
+        if (change.hasSetRole()) {
+            checkRoleChange(transaction.state(), change.getSetRole(), command.getCaller());
+        }
         Cluster cluster = Lookups.requireCluster(transaction.state());
         Access next = apply(cluster.getAccess(), change);
-        List<DashboardLogin> logins =
-                change.hasRemoveUser() ? loginsOf(transaction.state(), change.getRemoveUser()) : List.of();
-        if (change.hasRemoveUser() && logins.isEmpty() && next.equals(cluster.getAccess())) {
-            throw new CommandException(
-                    Code.NOT_FOUND,
-                    "user " + change.getRemoveUser() + " not found; list the users with \"skep user ls\"");
-        }
         CallerPermissions rights = CallerPermissions.of(next, command.getCaller());
         if (command.hasCaller() && !rights.isAdministrator()) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION,
                     "this change would lock you out: " + lockoutHint(rights, command.getCaller()));
         }
-        logins.forEach(login -> transaction.remove(Kind.DASHBOARD_LOGIN, login.getId()));
-        return CommandResults.of(transaction.put(
-                Kind.CLUSTER, cluster.toBuilder().setAccess(next).build()));
+        if (change.hasRemoveUser() && !logins.remove(change.getRemoveUser()) && next.equals(cluster.getAccess())) {
+            throw unknownUser(transaction.state(), change.getRemoveUser());
+        }
+        if (change.hasRename()) {
+            String id = change.getRename().getId();
+            if (!logins.rename(id, change.getRename().getName())
+                    && next.getIssuedList().stream().map(UserCredential::idOf).noneMatch(id::equals)) {
+                throw new CommandException(
+                        Code.NOT_FOUND, "credential " + id + " not found; list them with \"skep user ls\"");
+            }
+        }
+        Cluster changed = transaction.put(
+                Kind.CLUSTER, cluster.toBuilder().setAccess(next).build());
+        if (change.hasSetRole()) {
+            logins.setRole(validatedRole(change.getSetRole()));
+        } else if (change.hasAddUser()) {
+            logins.forgetRole(change.getAddUser().getRule().getSubject());
+        }
+        return CommandResults.of(changed);
+    }
+
+    private static CommandException unknownUser(ClusterState state, String name) {
+        return new CommandException(
+                Code.NOT_FOUND,
+                UserNames.unknown(name, KnownUsers.names(state)) + "; list the users with \"skep user ls\"");
+    }
+
+    private static void checkRoleChange(ClusterState state, AccessRule role, ApiCaller caller) {
+        if (!KnownUsers.names(state).contains(role.getSubject())) {
+            throw unknownUser(state, role.getSubject());
+        }
+        DashboardLogin own = state.dashboardLogins().get(caller.getLoginId());
+        if (own != null && own.getUser().equals(role.getSubject()) && role.getRole() != AccessRule.Role.ADMIN) {
+            throw new CommandException(
+                    Code.FAILED_PRECONDITION, "this change would lock you out: ask another administrator to make it");
+        }
+    }
+
+    /** Checks a user's role, which may be a guest's, and returns it as it is stored. */
+    static AccessRule validatedRole(AccessRule role) {
+        if (role.getRole() != AccessRule.Role.NONE) {
+            check(role);
+        } else if (role.getStacksCount() + role.getAllowedCount() > 0) {
+            throw invalid("the guest role cannot have a scope or --allow values;"
+                    + " each app names its users in its login label");
+        }
+        return role.toBuilder()
+                .clearAllowed()
+                .addAllAllowed(role.getAllowedList().stream()
+                        .map(AccessCommands::validated)
+                        .toList())
+                .build();
     }
 
     private static String lockoutHint(CallerPermissions rights, ApiCaller caller) {
@@ -79,6 +133,9 @@ final class AccessCommands {
             case REVOKE_CERTIFICATE -> revoke(access, change.getRevokeCertificate());
             case ADD_USER -> addUser(access, change.getAddUser());
             case REMOVE_USER -> removeUser(access, change.getRemoveUser());
+            case SET_ROLE -> setRole(access, validatedRole(change.getSetRole()));
+            case RENAME -> rename(access, change.getRename());
+            case USED_CERTIFICATE -> access;
             case CHANGE_NOT_SET ->
                 throw new CommandException(
                         Code.UNIMPLEMENTED,
@@ -97,9 +154,14 @@ final class AccessCommands {
         if (access.getIssuedCount() >= ISSUED_MAX) {
             throw invalid("limit of " + ISSUED_MAX + " user certificates reached; remove some with \"skep user rm\"");
         }
-        return grant(withoutRules(access, name), user.getRule()).toBuilder()
+        UserLogins.checkName(user.getName());
+        Access granted = user.getKeepRules() ? access : grant(withoutRules(access, name), user.getRule());
+        return granted.toBuilder()
                 .setEnabled(true)
-                .addIssued(UserCertificate.newBuilder().setUser(name).setFingerprint(user.getFingerprint()))
+                .addIssued(UserCertificate.newBuilder()
+                        .setUser(name)
+                        .setFingerprint(user.getFingerprint())
+                        .setName(user.getName()))
                 .build();
     }
 
@@ -118,10 +180,25 @@ final class AccessCommands {
         return next;
     }
 
-    private static List<DashboardLogin> loginsOf(ClusterState state, String name) {
-        return state.dashboardLogins().values().stream()
-                .filter(login -> login.getUser().equals(name) || login.getId().equals(name))
-                .toList();
+    /** A user with only passkeys gets no rule, which would also admit any certificate of that name. */
+    private static Access setRole(Access access, AccessRule role) {
+        Access others = withoutRules(access, role.getSubject());
+        boolean usesCertificates = !others.equals(access)
+                || access.getIssuedList().stream()
+                        .anyMatch(each -> each.getUser().equals(role.getSubject()));
+        return usesCertificates && role.getRole() != AccessRule.Role.NONE ? grant(others, role) : others;
+    }
+
+    private static Access rename(Access access, UpdateAccess.Rename rename) {
+        UserLogins.checkName(rename.getName());
+        return access.toBuilder()
+                .clearIssued()
+                .addAllIssued(access.getIssuedList().stream()
+                        .map(each -> UserCredential.idOf(each).equals(rename.getId())
+                                ? each.toBuilder().setName(rename.getName()).build()
+                                : each)
+                        .toList())
+                .build();
     }
 
     private static Access withoutRules(Access access, String subject) {
@@ -153,7 +230,7 @@ final class AccessCommands {
         return rule.toBuilder().clearAllowed().build();
     }
 
-    static void check(AccessRule rule) {
+    private static void check(AccessRule rule) {
         List<String> scopes = Stream.of(rule.getStacksList(), rule.getLabelsList(), rule.getNodesList())
                 .flatMap(List::stream)
                 .toList();
@@ -181,7 +258,7 @@ final class AccessCommands {
         }
     }
 
-    static String validated(String grant) {
+    private static String validated(String grant) {
         try {
             return Grants.validated(grant);
         } catch (IllegalArgumentException e) {

@@ -154,7 +154,7 @@ public final class CommandHandler {
                         Code.FAILED_PRECONDITION, "raft membership changes cannot be applied as state commands");
             case COMPLETE_CERTIFICATE -> certificates.complete(transaction, command.getCompleteCertificate());
             case INIT_CLUSTER -> cluster.init(transaction, command.getInitCluster());
-            case UPDATE_ACCESS -> access.update(transaction, command);
+            case UPDATE_ACCESS -> access.update(transaction, now, command);
             case UPDATE_REGISTRY -> registry.update(transaction, command.getUpdateRegistry());
             case UPDATE_VOLUME -> {
                 ProtectionCommands.followCommand(transaction, command.getUpdateVolume());

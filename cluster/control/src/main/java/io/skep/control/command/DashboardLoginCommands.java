@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.skep.common.Times;
 import io.skep.common.network.UserNames;
 import io.skep.control.login.DashboardLogins;
+import io.skep.control.login.Person;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -58,23 +59,13 @@ final class DashboardLoginCommands {
     private void invite(UpdateDashboardLogins.Invite invite) {
         DashboardLogin login = invite.getLogin();
         checkNew(login);
-        if (!DashboardLogins.isGuest(login)) {
-            AccessCommands.check(DashboardLogins.caller(login).getLoginRule());
-        } else if (login.getStacksCount() + login.getAllowedCount() > 0) {
-            throw new CommandException(
-                    Code.INVALID_ARGUMENT,
-                    "the guest role cannot have a scope or --allow values;"
-                            + " each app names its users in its login label");
-        }
         List<String> allowed =
-                login.getAllowedList().stream().map(AccessCommands::validated).toList();
+                AccessCommands.validatedRole(Person.roleOf(login)).getAllowedList();
         checkLifetime("invitation", invite.getLifetime().getSeconds(), INVITATION_LIFETIME_MAX);
         checkLifetime("session", login.getSessionLifetime().getSeconds(), SESSION_LIFETIME_MAX);
-        for (DashboardLogin other : transaction.state().dashboardLogins().values()) {
-            if (other.hasInvitation() && !DashboardLogins.isValid(other.getInvitation(), now)) {
-                transaction.remove(Kind.DASHBOARD_LOGIN, other.getId());
-            }
-        }
+        UserLogins logins = new UserLogins(transaction, now);
+        logins.removeExpiredInvitations();
+        logins.forgetRole(login.getUser());
         put(login.toBuilder()
                 .clearAllowed()
                 .addAllAllowed(allowed)
@@ -88,13 +79,14 @@ final class DashboardLoginCommands {
     }
 
     private void checkNew(DashboardLogin login) {
+        UserLogins.checkName(login.getName());
         if (!UserNames.isValid(login.getUser())) {
             throw new CommandException(Code.INVALID_ARGUMENT, "invalid user name: expected " + UserNames.EXPECTED);
         }
         if (DashboardLogins.usable(transaction.state(), now).count() >= LOGINS_MAX) {
             throw new CommandException(
                     Code.INVALID_ARGUMENT,
-                    "limit of " + LOGINS_MAX + " dashboard logins reached; remove some with \"skep dashboard revoke\"");
+                    "limit of " + LOGINS_MAX + " dashboard logins reached; remove some with \"skep user rm\"");
         }
     }
 
@@ -155,14 +147,13 @@ final class DashboardLoginCommands {
     }
 
     private void revoke(String name) {
-        List<DashboardLogin> named = DashboardLogins.usable(transaction.state(), now)
-                .filter(login -> login.getUser().equals(name) || login.getId().equals(name))
-                .toList();
-        if (named.isEmpty()) {
+        if (DashboardLogins.usable(transaction.state(), now)
+                .noneMatch(
+                        login -> login.getUser().equals(name) || login.getId().equals(name))) {
             throw new CommandException(
                     Code.NOT_FOUND, "no dashboard login found for " + name + "; list them with \"skep dashboard ls\"");
         }
-        named.forEach(login -> transaction.remove(Kind.DASHBOARD_LOGIN, login.getId()));
+        var _ = new UserLogins(transaction, now).remove(name);
     }
 
     private void enable(UpdateDashboardLogins.Enable enable) {

@@ -80,6 +80,8 @@ public final class FeatureGate {
     private static final Feature PROXY = new Feature("the HTTPS proxy", FeatureLevel.APPLICATIONS);
     private static final Feature REPLICATION = new Feature("a replicated volume", FeatureLevel.OBSERVED_APPS);
 
+    private static final Feature CREDENTIAL_NAME = new Feature("a credential's name", FeatureLevel.DATA_ACTIVITIES);
+
     private FeatureGate() {}
 
     /**
@@ -221,6 +223,10 @@ public final class FeatureGate {
     }
 
     private static Feature of(UpdateDashboardLogins change) {
+        if (!change.getAddToken().getName().isEmpty()
+                || !change.getInvite().getLogin().getName().isEmpty()) {
+            return CREDENTIAL_NAME;
+        }
         if (change.getEnable().getPublicLogin()) {
             return new Feature("a public login page", FeatureLevel.DATA_ACTIVITIES);
         }
@@ -232,6 +238,12 @@ public final class FeatureGate {
     }
 
     private static @Nullable Feature of(UpdateAccess change) {
+        if (change.hasRename() || !change.getAddUser().getName().isEmpty()) {
+            return CREDENTIAL_NAME;
+        }
+        if (change.hasSetRole() || change.getAddUser().getKeepRules()) {
+            return new Feature("one role for all credentials of a user", FeatureLevel.DATA_ACTIVITIES);
+        }
         if (change.hasAddUser() || change.hasRemoveUser()) {
             return new Feature("skep user", FeatureLevel.OBSERVED_APPS);
         }

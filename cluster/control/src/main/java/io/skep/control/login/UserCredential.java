@@ -1,16 +1,15 @@
 package io.skep.control.login;
 
-import io.skep.control.model.Lookups;
-import io.skep.store.ClusterState;
-import io.skep.wire.Access;
+import com.google.protobuf.Timestamp;
+import io.skep.common.Times;
 import io.skep.wire.AccessRule;
 import io.skep.wire.DashboardLogin;
 import io.skep.wire.UserCertificate;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One way in which a user gets access.
@@ -18,8 +17,15 @@ import java.util.stream.Stream;
  * @param roles empty for a token, and for a certificate whose rules were removed
  * @param scope the stacks, labels and nodes of the roles, or the name that a token opens; empty for the whole cluster
  */
-public record UserCredential(String user, Type type, String id, List<String> roles, List<String> scope) {
+public record UserCredential(
+        Type type,
+        String id,
+        String name,
+        List<String> roles,
+        List<String> scope,
+        @Nullable Instant lastUsedAt) {
     private static final int CERTIFICATE_ID_LENGTH = 25;
+    private static final int NAME_SUFFIX_LENGTH = 4;
 
     /** The kinds of credential. */
     public enum Type {
@@ -29,56 +35,53 @@ public record UserCredential(String user, Type type, String id, List<String> rol
         TOKEN
     }
 
-    /** Returns all credentials, sorted by user. */
-    public static List<UserCredential> all(ClusterState state, Instant now) {
-        Access access = Lookups.requireCluster(state).getAccess();
-        return Stream.concat(
-                        access.getIssuedList().stream().map(each -> of(access, each)),
-                        DashboardLogins.usable(state, now).map(UserCredential::of))
-                .sorted(Comparator.comparing(UserCredential::user).thenComparing(UserCredential::type))
-                .toList();
-    }
-
     public static String idOf(UserCertificate certificate) {
         return certificate.getFingerprint().substring(0, CERTIFICATE_ID_LENGTH);
     }
 
-    private static UserCredential of(Access access, UserCertificate certificate) {
-        List<AccessRule> rules = access.getRulesList().stream()
-                .filter(rule -> rule.getSubject().equals(certificate.getUser()))
-                .toList();
+    static UserCredential of(UserCertificate certificate, List<AccessRule> rules, DashboardLogin record) {
         List<List<String>> scopes = rules.stream()
                 .map(rule -> Stream.of(rule.getStacksList(), rule.getLabelsList(), rule.getNodesList())
                         .flatMap(List::stream)
                         .toList())
                 .toList();
+        String id = idOf(certificate);
+        Timestamp used = record.getCertificateUsesMap().get(id);
         return new UserCredential(
-                certificate.getUser(),
                 Type.CERTIFICATE,
-                idOf(certificate),
+                id,
+                nameOrDefault(certificate.getName(), "file", id),
                 rules.stream()
                         .map(rule -> rule.getRole().name().toLowerCase(Locale.ROOT))
                         .distinct()
                         .toList(),
                 scopes.contains(List.<String>of())
                         ? List.of()
-                        : scopes.stream().flatMap(List::stream).distinct().toList());
+                        : scopes.stream().flatMap(List::stream).distinct().toList(),
+                used == null ? null : Times.of(used));
     }
 
-    private static UserCredential of(DashboardLogin login) {
+    static UserCredential of(DashboardLogin login) {
+        Instant used = login.hasLastLoginAt() ? Times.of(login.getLastLoginAt()) : null;
         if (login.hasAppToken()) {
             return new UserCredential(
-                    login.getUser(),
                     Type.TOKEN,
                     login.getId(),
+                    nameOrDefault(login.getName(), "token", login.getId()),
                     List.of(),
-                    List.of(login.getAppToken().getHost()));
+                    List.of(login.getAppToken().getHost()),
+                    used);
         }
         return new UserCredential(
-                login.getUser(),
                 login.hasPasskey() ? Type.PASSKEY : Type.INVITATION,
                 login.getId(),
+                nameOrDefault(login.getName(), "passkey", login.getId()),
                 List.of(DashboardLogins.roleName(login)),
-                login.getStacksList());
+                login.getStacksList(),
+                used);
+    }
+
+    private static String nameOrDefault(String name, String kind, String id) {
+        return name.isEmpty() ? kind + "-" + id.substring(0, Math.min(NAME_SUFFIX_LENGTH, id.length())) : name;
     }
 }

@@ -5,6 +5,7 @@ import io.skep.common.network.ProxySyntax;
 import io.skep.common.network.UserNames;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.KnownUsers;
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.wire.Network;
@@ -136,7 +137,19 @@ final class LoginLabels {
         Stream<String> open = rules.stream()
                 .filter(rule -> rule.getOptions().hasLogin())
                 .flatMap(guarded -> rules.stream().flatMap(other -> openCopy(rules, guarded, other).stream()));
-        return Stream.concat(open, unreachableLogin(state, spec).stream()).toList();
+        return Stream.of(open.toList(), unreachableLogin(state, spec), unknownUsers(state, rules))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Only administrators may know who the users are. */
+    private static List<String> unknownUsers(ClusterState state, List<ProxyRule> rules) {
+        List<String> named = rules.stream()
+                .flatMap(rule -> rule.getOptions().getLogin().getUsersList().stream())
+                .toList();
+        return state.dashboardLogins().isUnfiltered()
+                ? UserNames.loginWarnings(named, KnownUsers.names(state))
+                : List.of();
     }
 
     /** Returns a warning if another route leads to a guarded one's pages. Opening a whole second name is deliberate. */

@@ -5,7 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.login.Person;
 import io.skep.store.Kind;
+import io.skep.wire.Access;
+import io.skep.wire.ApiCaller;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
 import io.skep.wire.Network;
@@ -37,6 +42,7 @@ final class LoginLabelsTest {
 
     @Test
     void namedRoutesInheritTheLoginAndOlderNodesGetNone() {
+        addUsers("anna", "ben");
         ServiceSpec spec = create(spec("login=ben, anna", "b.host=b.home", "c.host=c.home", "c.login=None"));
         List<ProxyRoute> routes = RouteTable.of(leader.state()).routes();
         assertThat(routes)
@@ -126,6 +132,26 @@ final class LoginLabelsTest {
                 .filteredOn(warning -> warning.contains("without a login"))
                 .map(warning -> warning.split(" ", 2)[0])
                 .isEqualTo(open.isEmpty() ? List.of() : List.of(open));
+    }
+
+    @Test
+    void warnsAdministratorsOfUnknownUsers() {
+        addUsers("anna", "carla");
+        ServiceSpec spec = create(spec("login=anna,Carla,dora", "b.host=b.home"));
+        assertThat(LoginLabels.warnings(leader.state(), spec))
+                .filteredOn(warning -> warning.contains("not found"))
+                .map(warning -> warning.split(";", 2)[0])
+                .containsExactly("login: user Carla not found (did you mean carla?)", "login: user dora not found");
+        CallerPermissions other =
+                CallerPermissions.of(Access.newBuilder().setEnabled(true).build(), ApiCaller.getDefaultInstance());
+        assertThat(LoginLabels.warnings(AuthorizedView.of(leader.state(), other), spec))
+                .noneMatch(warning -> warning.contains("not found"));
+    }
+
+    private void addUsers(String... names) {
+        for (String name : names) {
+            leader.change(transaction -> transaction.put(Kind.DASHBOARD_LOGIN, Person.record(leader.state(), name)));
+        }
     }
 
     private static ServiceSpec.Builder spec(String... labels) {

@@ -3,7 +3,6 @@ package io.skep.api.auth;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
-import io.skep.api.json.EnumNames;
 import io.skep.api.json.RoleJson;
 import io.skep.apitypes.None;
 import io.skep.apitypes.access.AccessChange;
@@ -62,20 +61,10 @@ public final class AccessEndpoints {
         Access access = CallerPermissions.access(clusterProvider.cluster().read());
         return new AccessSettings(
                 access.getEnabled(),
-                access.getRulesList().stream().map(AccessEndpoints::describe).toList(),
+                access.getRulesList().stream().map(RoleJson::write).toList(),
                 access.getRevokedList().stream()
                         .map(each -> new CertificateRevocation(each.getFingerprint(), each.getName()))
                         .toList());
-    }
-
-    private static RoleGrant describe(AccessRule rule) {
-        return new RoleGrant(
-                rule.getSubject(),
-                EnumNames.lower(rule.getRole()),
-                rule.getStacksList(),
-                rule.getLabelsList(),
-                rule.getNodesList(),
-                rule.getAllowedList());
     }
 
     private None change(AccessChange in) {
@@ -128,6 +117,6 @@ public final class AccessEndpoints {
         return new AccessDecision(
                 answer.denialReason() == null,
                 Objects.requireNonNullElse(answer.denialReason(), ""),
-                rule == null ? null : describe(rule));
+                rule == null ? null : RoleJson.write(rule));
     }
 }

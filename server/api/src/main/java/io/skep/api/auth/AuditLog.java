@@ -24,6 +24,7 @@ import io.skep.apitypes.registry.RegistryChange;
 import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.apitypes.user.NewUser;
+import io.skep.apitypes.user.UserRole;
 import io.skep.apitypes.user.UserRoutes;
 import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.common.ControlCharacters;
@@ -110,6 +111,7 @@ public final class AuditLog {
     /** Returns whether a route changes who has access. */
     static boolean changesAccess(String route) {
         return route.equals(ACCESS_CHANGE)
+                || route.equals(UserRoutes.RENAME.name())
                 || ((route.contains(" " + DashboardRoutes.STATUS.pattern())
                                 || route.contains(" " + UserRoutes.LIST.pattern()))
                         && isAudited(route));
@@ -133,6 +135,9 @@ public final class AuditLog {
      * @param body the request body, used only to describe the target
      */
     static String describeTarget(@Nullable ClusterAccess cluster, Router.RouteMatch match, byte[] body) {
+        if (match.route().equals(UserRoutes.SET_ROLE.name())) {
+            return roleChange(bounded(match.pathParameters().getFirst()), body);
+        }
         if (!match.pathParameters().isEmpty()) {
             String given = match.pathParameters().getFirst();
             String name = cluster == null ? given : name(cluster.localState(), match.route(), given);
@@ -176,13 +181,14 @@ public final class AuditLog {
         }
         if (route.equals(UserRoutes.ADD.name())) {
             NewUser user = read(UserRoutes.ADD, body);
-            return userChange("add " + user.user(), user.role(), user.stacks(), user.allowed());
+            return userChange(
+                    "add " + user.user(), user.keepRules() ? "inherit" : user.role(), user.stacks(), user.allowed());
         }
         if (route.equals(DashboardRoutes.INVITE.name())) {
             InvitationRequest user = read(DashboardRoutes.INVITE, body);
             return userChange(
                     "invite " + user.user(),
-                    Objects.requireNonNullElse(user.role(), "viewer"),
+                    Objects.requireNonNullElse(user.role(), "default"),
                     user.stacks(),
                     user.allowed());
         }
@@ -217,6 +223,15 @@ public final class AuditLog {
             return "revoke " + change.revoke();
         }
         return change.enabled() == null ? "" : "enabled: " + change.enabled();
+    }
+
+    private static String roleChange(String user, byte[] body) {
+        try {
+            UserRole role = read(UserRoutes.SET_ROLE, JsonIn.parse(body));
+            return userChange("role " + user, role.role(), role.stacks(), role.allowed());
+        } catch (ApiException | JsonMismatchException _) {
+            return user;
+        }
     }
 
     private static String userChange(String command, String role, List<String> stacks, List<String> allowed) {

@@ -58,6 +58,7 @@ public final class RequestAuthenticator {
     private final SwarmNode node;
     private final AuditLog audit;
     private final SessionEndpoints sessions;
+    private final CertificateUseRecorder certificateUses;
     private final Timings timings = new Timings();
     private final Router local;
     private final Router registry;
@@ -82,6 +83,7 @@ public final class RequestAuthenticator {
         this.node = node;
         this.audit = audit;
         this.sessions = new SessionEndpoints(new ClusterProvider(node), audit::add);
+        this.certificateUses = new CertificateUseRecorder(node);
         this.local = local;
         this.registry = registry;
         this.routerFactory = routerFactory;
@@ -253,6 +255,7 @@ public final class RequestAuthenticator {
                     "access denied: the certificate of " + permissions.callerName()
                             + " was revoked; request a new one");
         }
+        certificateUses.used(caller.getFingerprint());
         return routerOf(caller);
     }
 

@@ -17,10 +17,12 @@ import io.skep.common.Times;
 import io.skep.control.certificate.PrivateRoot;
 import io.skep.control.login.DashboardLogins;
 import io.skep.control.login.DashboardSite;
+import io.skep.control.login.Person;
 import io.skep.control.proxy.ProxyCommands;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
+import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.DashboardKeys;
 import io.skep.wire.DashboardLogin;
@@ -116,13 +118,14 @@ public final class DashboardEndpoints {
                     409, "the dashboard has no address; run \"skep proxy up\" and \"skep dashboard up NAME\" first");
         }
         String token = LoginTokens.next();
-        Role role = in.role() != null ? RoleJson.readWithGuest(in.role()) : Role.VIEWER;
+        AccessRule role = roleOf(state, in);
         Duration lifetime = lifetime(in.invitationLifetime(), INVITATION_LIFETIME);
         DashboardLogin login = DashboardLogin.newBuilder()
                 .setId(LoginTokens.nextLoginId())
                 .setUser(in.user())
-                .setRole(role.getNumber())
-                .addAllStacks(in.stacks())
+                .setName(in.name())
+                .setRole(role.getRoleValue())
+                .addAllStacks(role.getStacksList())
                 .addAllAllowed(in.allowed())
                 .setSessionLifetime(lifetime(in.sessionLifetime(), SESSION_LIFETIME))
                 .setInvitation(DashboardToken.newBuilder().setHash(LoginTokens.hash(site, token)))
@@ -138,6 +141,18 @@ public final class DashboardEndpoints {
                 site.origin() + "/login.html#invitation=" + token,
                 root.map(PrivateRoot::pageUrl).orElse(""),
                 root.map(PrivateRoot::fingerprint).orElse(""));
+    }
+
+    private AccessRule roleOf(ClusterState state, InvitationRequest in) {
+        AccessRule given = AccessRule.newBuilder()
+                .setRole(in.role() != null ? RoleJson.readWithGuest(in.role()) : Role.VIEWER)
+                .addAllStacks(in.stacks())
+                .build();
+        return in.role() == null && in.stacks().isEmpty() && in.allowed().isEmpty()
+                ? Person.find(state, clusterProvider.cluster().now(), in.user())
+                        .map(Person::defaultRole)
+                        .orElse(given)
+                : given;
     }
 
     private static Duration lifetime(@Nullable Long nanos, Duration byDefault) {

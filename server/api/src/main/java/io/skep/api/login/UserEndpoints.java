@@ -4,10 +4,14 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.api.json.RoleJson;
 import io.skep.apitypes.None;
+import io.skep.apitypes.user.CredentialName;
 import io.skep.apitypes.user.CredentialSummary;
 import io.skep.apitypes.user.IssuedToken;
 import io.skep.apitypes.user.NewUser;
+import io.skep.apitypes.user.UserRole;
 import io.skep.apitypes.user.UserRoutes;
+import io.skep.apitypes.user.UserSummary;
+import io.skep.control.login.Person;
 import io.skep.control.login.UserCredential;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
@@ -29,17 +33,42 @@ public final class UserEndpoints {
     }
 
     public void addTo(Router router) {
-        router.add(UserRoutes.LIST, _ -> list());
+        router.add(
+                UserRoutes.LIST,
+                _ -> people().stream()
+                        .flatMap(user -> user.credentials().stream())
+                        .toList());
+        router.add(UserRoutes.PEOPLE, _ -> people());
+        router.add(UserRoutes.SET_ROLE, call -> setRole(call.path("name"), call.body()));
+        router.add(UserRoutes.RENAME, call -> rename(call.path("id"), call.body()));
         router.add(UserRoutes.ADD, call -> add(call.body()));
         router.add(UserRoutes.ADD_TOKEN, call -> addToken(call.path("name"), call.body()));
         router.add(UserRoutes.REMOVE, call -> change(UpdateAccess.newBuilder().setRemoveUser(call.path("name"))));
     }
 
-    private List<CredentialSummary> list() {
+    private List<UserSummary> people() {
         ClusterAccess cluster = clusterProvider.cluster();
-        return UserCredential.all(cluster.read(), cluster.now()).stream()
-                .map(each -> new CredentialSummary(each.id(), each.user(), typeOf(each), each.roles(), each.scope()))
+        return Person.all(cluster.read(), cluster.now()).stream()
+                .map(UserEndpoints::describe)
                 .toList();
+    }
+
+    private static UserSummary describe(Person person) {
+        return new UserSummary(
+                person.name(),
+                person.roles().stream().map(RoleJson::write).toList(),
+                person.rules().stream().map(RoleJson::write).toList(),
+                RoleJson.write(person.defaultRole()),
+                person.credentials().stream()
+                        .map(each -> new CredentialSummary(
+                                each.id(),
+                                person.name(),
+                                typeOf(each),
+                                each.roles(),
+                                each.scope(),
+                                each.name(),
+                                each.lastUsedAt()))
+                        .toList());
     }
 
     private static CredentialSummary.Type typeOf(UserCredential credential) {
@@ -55,11 +84,27 @@ public final class UserEndpoints {
         return change(UpdateAccess.newBuilder()
                 .setAddUser(UpdateAccess.AddUser.newBuilder()
                         .setFingerprint(in.fingerprint())
+                        .setName(in.name())
+                        .setKeepRules(in.keepRules())
                         .setRule(AccessRule.newBuilder()
                                 .setSubject(in.user())
-                                .setRole(RoleJson.read(in.role()))
+                                .setRole(in.keepRules() ? AccessRule.Role.NONE : RoleJson.read(in.role()))
                                 .addAllStacks(in.stacks())
                                 .addAllAllowed(in.allowed()))));
+    }
+
+    private None setRole(String user, UserRole in) {
+        return change(UpdateAccess.newBuilder()
+                .setSetRole(AccessRule.newBuilder()
+                        .setSubject(user)
+                        .setRole(RoleJson.readWithGuest(in.role()))
+                        .addAllStacks(in.stacks())
+                        .addAllAllowed(in.allowed())));
+    }
+
+    private None rename(String id, CredentialName in) {
+        return change(UpdateAccess.newBuilder()
+                .setRename(UpdateAccess.Rename.newBuilder().setId(id).setName(in.name())));
     }
 
     private IssuedToken addToken(String user, IssuedToken.Request request) {
@@ -69,6 +114,7 @@ public final class UserEndpoints {
         DashboardLogin login = DashboardLogin.newBuilder()
                 .setId(LoginTokens.nextLoginId())
                 .setUser(user)
+                .setName(request.name())
                 .setAppToken(AppToken.newBuilder().setHost(host).setHash(LoginTokens.appHash(host, token)))
                 .build();
         clusterProvider.execute(command -> command.setUpdateDashboardLogins(

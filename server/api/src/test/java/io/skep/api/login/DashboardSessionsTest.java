@@ -243,7 +243,40 @@ class DashboardSessionsTest {
         assertThat(send(administrator, "GET /skep/dashboard", "", 200).list("Logins"))
                 .isEmpty();
         invite("{'User': 'ben'}");
-        assertThat(cluster.localState().dashboardLogins().size()).isEqualTo(1);
+        assertThat(cluster.localState().dashboardLogins().values())
+                .filteredOn(DashboardLogin::hasInvitation)
+                .map(DashboardLogin::getUser)
+                .containsExactly("ben");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {'User': 'anna', 'Role': 'guest'}                        | guest []
+            {'User': 'anna', 'Role': 'operator', 'Stacks': ['blog']} | viewer [blog]
+            {'User': 'anna', 'Role': 'admin'}                        | viewer []
+            """)
+    void anInvitationWithoutARoleExceedsNeitherTheUserNorAViewer(String first, String second) throws IOException {
+        invite(first);
+        invite("{'User': 'anna'}");
+        assertThat(DashboardLogins.roleName(stored()) + " " + stored().getStacksList())
+                .isEqualTo(second);
+    }
+
+    @Test
+    void aNewRoleClosesConnectionsAndKeepsTheSession() throws Exception {
+        invite("{'User': 'anna', 'Role': 'admin'}");
+        String token = logIn("register", 200);
+        EmbeddedChannel connection = attach(token, 200);
+        send(connection, "GET /skep/people", "", 200);
+        send(administrator, "POST /skep/users/anna/role", "{'Role': 'operator', 'Stacks': ['shop']}", 200);
+        assertThat(audit.getLast()).contains("role anna --role operator --stack shop");
+        authenticator.closeIfPermissionsChanged(connection);
+        assertThat(connection.isOpen()).isFalse();
+
+        EmbeddedChannel again = attach(token, 200);
+        send(again, "POST /secrets/create", SECRET, 201);
+        send(again, "GET /skep/people", "", 403);
+        send(again, "POST /skep/users/anna/role", "{'Role': 'admin'}", 403);
     }
 
     @Test

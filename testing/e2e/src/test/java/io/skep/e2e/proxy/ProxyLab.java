@@ -32,6 +32,13 @@ public final class ProxyLab {
         manager().skep("proxy", "up", "--lan-domain=home").expect();
     }
 
+    /** Runs {@code skep proxy up} in a cluster whose manager is host 1. */
+    public ProxyLab(LabSwarm swarm) {
+        this.lab = swarm.lab();
+        this.swarm = swarm;
+        manager().skep("proxy", "up", "--lan-domain=home").expect();
+    }
+
     /** Starts Skep on a new host, without joining the cluster. */
     public LabHost start(int number, String... flags) {
         LabHost host = lab.add(number);

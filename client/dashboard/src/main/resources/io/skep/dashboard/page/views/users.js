@@ -1,18 +1,24 @@
-// The people who have access, and their invitations.
+// The people who have access, and their credentials.
 
-import { call, get, post } from '../lib/api.js';
+import { call, get, isUnsupported, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { shellQuote } from '../lib/format.js';
 import { poll } from '../lib/query.js';
 import { ADMIN_ONLY, currentUser } from '../state/permissions.js';
 import { actionBar, actionButtons } from '../ui/action-dialog.js';
-import { card, code, commandLine, empty, pageHeader, quiet, whenLoaded } from '../ui/components.js';
+import { card, code, commandLine, empty, pageHeader, quiet, relativeTime, whenLoaded } from '../ui/components.js';
 import { table } from '../ui/table.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
+/** @typedef {import('../ui/action-dialog.js').Field} Field */
 /** @typedef {Api.Item<Api.Get<'users'>>} Credential */
+/** @typedef {Api.Item<Api.Get<'people'>>} Person */
+/** @typedef {Person['DefaultRole']} Role */
 
 const NANOS_PER_DAY = 86_400e9;
+
+/** The certificate of "skep cluster apply", which restores its role. */
+const OWNER = 'cluster-admin';
 
 /** @type {Record<string, string>} */
 const ROLES = {
@@ -32,28 +38,119 @@ const links = new Map();
 const words = (text) => text.split(/[,\s]+/).filter(Boolean);
 
 /**
- * @param {boolean} noAddress
+ * @param {string} flag
+ * @param {string[]} values
+ */
+const flags = (flag, values) => values.filter(Boolean).map((value) => ` ${flag} ${shellQuote(value)}`).join('');
+
+/** @param {Role} role */
+function roleText({ Role, Stacks = [], Labels = [], Nodes = [], Allowed = [] }) {
+  const scope = [...Stacks, ...Labels, ...Nodes].join(', ');
+  return `${Role}${scope && ` of ${scope}`}${Allowed.length > 0 ? ` with ${Allowed.join(', ')}` : ''}`;
+}
+
+/**
+ * Returns the role that a new passkey inherits, unless the user has several, or one that a passkey cannot have.
+ * @param {Person} person
+ * @returns {Role | undefined}
+ */
+function soleRole({ Roles, DefaultRole }) {
+  const [role = { ...DefaultRole, Role: 'guest' }, ...others] = Roles;
+  return others.length === 0 && !role.Labels?.length && !role.Nodes?.length ? role : undefined;
+}
+
+/**
+ * @param {Role} [current]
+ * @returns {Field[]}
+ */
+const roleFields = (current) => [
+  { name: 'role', label: 'Role', value: current?.Role ?? 'guest', options: () => Object.keys(ROLES).map((value) => ({ value, label: value })) },
+  { name: 'stacks', label: 'Stacks of a viewer or operator', value: current?.Stacks?.join(', ') ?? '', attributes: { placeholder: 'all' } },
+];
+
+/** @type {Field[]} */
+const PASSKEY_FIELDS = [
+  { name: 'device', label: 'Device', value: '', attributes: { placeholder: 'optional, such as phone' } },
+  { name: 'days', label: 'Days between logins', value: '1', attributes: { type: 'number', min: 1, max: 90 } },
+];
+
+/** @param {string} days */
+const invalidDays = (days) => !/^([1-9]|[1-8]\d|90)$/.test(days) && 'Enter 1 to 90 days.';
+
+const noAddress = () => poll('skep/dashboard').data?.URL === '' && 'Passkeys need a lasting address. See: skep dashboard up';
+
+const pendingNodes = async () => (await get('skep/pending/access')).Pending.map(({ Node }) => ` Still pending on ${Node}.`).join('');
+
+/**
+ * @param {string} user
+ * @param {Role} role
+ * @param {Record<string, string>} values
+ */
+async function createInvitation(user, { Role, Stacks, Allowed }, { device, days }) {
+  const created = await post('skep/dashboard/logins', { User: user, Role, Stacks, Allowed, Name: device, SessionLifetime: Number(days) * NANOS_PER_DAY });
+  links.set(created.ID, created);
+  return `Invited ${user}.`;
+}
+
+/**
+ * @param {Person[]} people
  * @returns {Action}
  */
-const invite = (noAddress) => ({
+const invite = (people) => ({
   label: 'Invite',
   subject: 'a user',
   permission: ADMIN_ONLY,
-  unavailable: noAddress && 'Passkeys need a lasting address. See: skep dashboard up',
-  fields: [
-    { name: 'user', label: 'Name', value: '' },
-    { name: 'role', label: 'Role', value: 'guest', options: () => Object.keys(ROLES).map((value) => ({ value, label: value })) },
-    { name: 'stacks', label: 'Stacks of a viewer or operator', value: '', attributes: { placeholder: 'all' } },
-    { name: 'days', label: 'Days between logins', value: '1', attributes: { type: 'number', min: 1, max: 90 } },
-  ],
-  validate: ({ user, days }) => (user ? !/^([1-9]|[1-8]\d|90)$/.test(days) && 'Enter 1 to 90 days.' : 'Enter a name.'),
+  unavailable: noAddress(),
+  fields: [{ name: 'user', label: 'Name', value: '' }, ...roleFields(), ...PASSKEY_FIELDS],
+  validate: ({ user, days }) => {
+    const known = people.find(({ Name }) => Name.toLowerCase() === user.toLowerCase());
+    if (known) {
+      return `${known.Name} is already a user. Use "Add passkey" in the list.`;
+    }
+    return user ? invalidDays(days) : 'Enter a name.';
+  },
   preview: ({ user, role }) => h('p', {}, `Creates a link with which ${user} sets up a passkey. The role ${role} ${ROLES[role]}.`),
-  command: ({ user, role, stacks, days }) =>
-    `skep dashboard invite ${shellQuote(user)} --role ${role}${words(stacks).map((stack) => ` --stack ${shellQuote(stack)}`).join('')} --session ${days}d`,
-  run: async ({ user, role, stacks, days }) => {
-    const created = await post('skep/dashboard/logins', { User: user, Role: role, Stacks: words(stacks), SessionLifetime: Number(days) * NANOS_PER_DAY });
-    links.set(created.ID, created);
-    return `Invited ${user}.`;
+  command: ({ user, role, stacks, device, days }) =>
+    `skep user invite ${shellQuote(user)} --role ${role}${flags('--stack', words(stacks))}${flags('--name', [device])} --session ${days}d`,
+  run: (values) => createInvitation(values.user, { Role: values.role, Stacks: words(values.stacks), Allowed: [] }, values),
+});
+
+/**
+ * @param {Person} person
+ * @returns {Action}
+ */
+function addPasskey(person) {
+  const role = soleRole(person) ?? person.DefaultRole;
+  return {
+    label: 'Add passkey',
+    subject: `for ${person.Name}`,
+    permission: ADMIN_ONLY,
+    unavailable: noAddress() || (!soleRole(person) && 'First give this user one role.'),
+    fields: PASSKEY_FIELDS,
+    validate: ({ days }) => invalidDays(days),
+    preview: () => h('p', {}, `Creates a link with which ${person.Name} sets up a passkey, as ${roleText(role)}.`),
+    command: ({ device, days }) => `skep user invite ${shellQuote(person.Name)}${flags('--name', [device])} --session ${days}d`,
+    run: (values) => createInvitation(person.Name, role, values),
+  };
+}
+
+/**
+ * @param {Person} person
+ * @returns {Action}
+ */
+const changeRole = (person) => ({
+  label: 'Change role',
+  subject: `of ${person.Name}`,
+  permission: ADMIN_ONLY,
+  fields: [
+    ...roleFields(soleRole(person)),
+    { name: 'allowed', label: 'Further permissions', value: soleRole(person)?.Allowed?.join(', ') ?? '', attributes: { placeholder: 'none' } },
+  ],
+  preview: ({ role }) => h('p', {}, `Applies to all passkeys of ${person.Name}, and to all files while access control is enabled. The role ${role} ${ROLES[role]}.`),
+  command: ({ role, stacks, allowed }) => `skep user role ${shellQuote(person.Name)} ${role}${flags('--stack', words(stacks))}${flags('--allow', words(allowed))}`,
+  run: async ({ role, stacks, allowed }) => {
+    await post(`skep/users/${encodeURIComponent(person.Name)}/role`, { Role: role, Stacks: words(stacks), Allowed: words(allowed) });
+    return `${person.Name} is now ${role}.${await pendingNodes()}`;
   },
 });
 
@@ -71,20 +168,20 @@ const revoke = (user, credentials) => ({
     name: 'target',
     label: 'Access to revoke',
     value: user,
-    options: () => [{ value: user, label: 'all' }, ...credentials.map(({ ID, Type, Scope }) => ({ value: ID, label: `${Type} ${ID.slice(0, 8)} ${Scope.join(', ')}` }))],
+    options: () => [{ value: user, label: 'all' }, ...credentials.map(({ ID, Type, Name }) => ({ value: ID, label: `${Type} ${ID.slice(0, 8)} ${Name ?? ''}` }))],
   }],
   preview: () => h('p', {}, 'Ends this access for good, and closes its open connections.', currentUser().data?.Name === `dashboard:${user}` && ' You are logged in as this user.'),
   command: ({ target }) => `skep user rm ${shellQuote(target)}`,
   run: async ({ target }) => {
     await call('DELETE', `skep/users/${encodeURIComponent(target)}`);
-    const { Pending } = await get('skep/pending/access');
-    return `Revoked ${target}.${Pending.map(({ Node }) => ` Still pending on ${Node}.`).join('')}`;
+    return `Revoked ${target}.${await pendingNodes()}`;
   },
 });
 
 /** @param {Credential} credential */
-const describe = ({ ID, Type, Roles, Scope }) =>
-  h('div', {}, Type, Roles.length > 0 && ` as ${Roles.join(', ')}`, Scope.length > 0 && ` for ${Scope.join(', ')}`, ' ', quiet(code(ID.slice(0, 8))));
+const describe = ({ ID, Name, Type, Roles, Scope, LastUsedAt }) =>
+  h('div', {}, code(Name ?? ID.slice(0, 8)), ' ', Type, Roles.length > 0 && ` as ${Roles.join(', ')}`, Scope.length > 0 && ` for ${Scope.join(', ')}`, ' ',
+    Type !== 'invitation' && quiet(LastUsedAt ? ['used ', relativeTime(LastUsedAt)] : 'no recorded use'));
 
 /** @param {Credential} credential */
 function invitationCard({ ID, User, Type }) {
@@ -95,26 +192,51 @@ function invitationCard({ ID, User, Type }) {
     created.RootURL && h('p', {}, 'On a new device, first open ', code(created.RootURL), ' and install the root certificate (SHA-256 ', code(created.RootFingerprint), ').')));
 }
 
-/** @param {Credential[]} credentials */
-const userCards = (credentials) => [
+/** @param {Person[]} people */
+const userCards = (people) => [
+  people.flatMap(({ Credentials }) => Credentials).map(invitationCard),
+  card('', table({
+    label: 'Users',
+    rows: people,
+    key: ({ Name }) => Name,
+    whenEmpty: ['No users yet. Invite one, or give access to the command line with ', code('skep user add'), '.'],
+    columns: [
+      { title: 'User', cell: ({ Name }) => Name },
+      { title: 'Role', cell: ({ Roles }) => Roles.map(roleText).join(' and ') || 'guest' },
+      { title: 'Credentials', cell: ({ Credentials, Rules }) => (Credentials.length > 0 ? h('div', {}, Credentials.map(describe)) : quiet(Rules.length > 0 ? 'any certificate of this name' : 'none')) },
+      { title: 'Actions', style: 'buttons', cell: (person) => (person.Name === OWNER ? quiet('the owner') : actionButtons([addPasskey(person), changeRole(person), revoke(person.Name, person.Credentials)])) },
+    ],
+  })),
+];
+
+/**
+ * A manager with 0.4.0 lists only credentials.
+ * @param {Credential[]} credentials
+ */
+const credentialCards = (credentials) => [
   credentials.map(invitationCard),
   card('', table({
     label: 'Users',
     rows: [...Map.groupBy(credentials, ({ User }) => User)],
     key: ([user]) => user,
-    whenEmpty: ['No users yet. Invite one, or give access to the command line with ', code('skep user add'), '.'],
+    whenEmpty: 'No users yet.',
     columns: [
       { title: 'User', cell: ([user]) => user },
-      { title: 'Access', cell: ([, own]) => h('div', {}, own.map(describe)) },
+      { title: 'Credentials', cell: ([, own]) => h('div', {}, own.map(describe)) },
       { title: 'Actions', style: 'buttons', cell: ([user, own]) => actionButtons([revoke(user, own)]) },
     ],
   })),
 ];
 
+function userList() {
+  const people = poll('skep/people');
+  return isUnsupported(people.error) ? whenLoaded(poll('skep/users'), credentialCards) : whenLoaded(people, userCards);
+}
+
 export default function usersPage() {
   const isAdmin = currentUser().data?.Role === 'admin';
   return [
-    pageHeader({ title: 'Users', actions: isAdmin && actionBar([invite(poll('skep/dashboard').data?.URL === '')]) }),
-    whenLoaded(currentUser(), () => (isAdmin ? whenLoaded(poll('skep/users'), userCards) : card('', empty('Only administrators see the users.')))),
+    pageHeader({ title: 'Users', actions: isAdmin && actionBar([invite(poll('skep/people').data ?? [])]) }),
+    whenLoaded(currentUser(), () => (isAdmin ? userList() : card('', empty('Only administrators see the users.')))),
   ];
 }

@@ -1,8 +1,11 @@
-package io.skep.cli.dashboard;
+package io.skep.cli.user;
 
+import io.skep.apitypes.access.RoleGrant;
 import io.skep.apitypes.dashboard.DashboardRoutes;
 import io.skep.apitypes.dashboard.InvitationLink;
 import io.skep.apitypes.dashboard.InvitationRequest;
+import io.skep.apitypes.user.CredentialSummary;
+import io.skep.apitypes.user.UserSummary;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
@@ -11,9 +14,8 @@ import io.skep.common.HumanDuration;
 import io.skep.common.JsonView;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine;
@@ -22,14 +24,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code skep dashboard invite}: creates an invitation. */
+/** {@code skep user invite}, and its older name {@code skep dashboard invite}: creates an invitation. */
 @Command(
         name = "invite",
         description = "Print a one-time link and QR code with which a user creates a passkey.",
-        footer = {"skep dashboard invite anna", "skep dashboard invite ben --role operator --stack shop"},
+        footer = {"skep user invite anna --name phone", "skep user invite ben --role operator --stack shop"},
         mixinStandardHelpOptions = true)
-final class DashboardInviteCommand implements Callable<Integer> {
+public final class UserInviteCommand implements Callable<Integer> {
     private final CommandContext terminal;
+    private final boolean isAlias;
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -40,20 +43,8 @@ final class DashboardInviteCommand implements Callable<Integer> {
     @Parameters(paramLabel = "USER", description = "Name of the user")
     private String user = "";
 
-    @Option(
-            names = "--role",
-            paramLabel = "ROLE",
-            description = "guest (only apps behind the login), viewer, operator or admin (default: viewer)")
-    private String role = "viewer";
-
-    @Option(names = "--stack", paramLabel = "STACK", description = "Limit the role to this stack (repeatable)")
-    private List<String> stacks = new ArrayList<>();
-
-    @Option(
-            names = "--allow",
-            paramLabel = "GRANT",
-            description = "Further permission, as in skep access grant (repeatable)")
-    private List<String> allowed = new ArrayList<>();
+    @Mixin
+    private CredentialOptions credential = new CredentialOptions();
 
     @Option(
             names = "--expires",
@@ -66,22 +57,41 @@ final class DashboardInviteCommand implements Callable<Integer> {
             names = "--session",
             paramLabel = "DURATION",
             converter = DurationConverter.class,
-            description = "Time until the user must log in again, up to 90d (default: 24h)")
+            description =
+                    "Time until the user must log in again, up to 90d; for apps, since the last use (default: 24h)")
     private Duration sessionLifetime = Duration.ofDays(1);
 
-    DashboardInviteCommand(CommandContext terminal) {
+    UserInviteCommand(CommandContext terminal, boolean isAlias) {
         this.terminal = terminal;
+        this.isAlias = isAlias;
+    }
+
+    public static CommandLine forDashboard(CommandContext terminal) {
+        CommandLine alias = new CommandLine(new UserInviteCommand(terminal, true));
+        alias.getCommandSpec()
+                .usageMessage()
+                .description("Invite a user; the older name of \"skep user invite\".")
+                .footer("skep dashboard invite anna --role viewer");
+        return alias;
     }
 
     @Override
     public Integer call() throws IOException {
+        UserDirectory users = UserDirectory.read(daemon);
+        RoleChoice choice = credential.choose(users, user, false, !isAlias);
+        RoleGrant role = choice.first();
+        UserSummary known = users.find(user).orElse(null);
+        if (!isAlias && known != null) {
+            requireSameRole(known, role);
+        }
         InvitationRequest request = new InvitationRequest(
                 user,
-                role,
-                stacks,
-                allowed,
+                role.role(),
+                role.stacks(),
+                role.allowed(),
                 TimeUnit.NANOSECONDS.convert(lifetime),
-                TimeUnit.NANOSECONDS.convert(sessionLifetime));
+                TimeUnit.NANOSECONDS.convert(sessionLifetime),
+                credential.name());
         JsonView json = daemon.api().json(DashboardRoutes.INVITE.at().withBody(request));
         InvitationLink invitation = DashboardRoutes.INVITE.response().read(json);
         if (format.isJson()) {
@@ -98,9 +108,28 @@ final class DashboardInviteCommand implements Callable<Integer> {
             }
             TerminalQrCode.lines(invitation.url()).forEach(terminal.out()::println);
             terminal.out()
-                    .println("This link logs in " + user + " as " + role + ". It works once, and expires in "
+                    .println("This link logs in " + user + " as " + RoleChoice.describe(choice.roles())
+                            + ". It works once, and expires in "
                             + HumanDuration.format(lifetime).toLowerCase(Locale.ROOT) + ".");
         }
+        users.reportCreated(terminal, daemon, user, choice);
         return CommandLine.ExitCode.OK;
+    }
+
+    /** A user with one role keeps one. A role that no rule or credential has is simply replaced. */
+    private void requireSameRole(UserSummary known, RoleGrant wanted) throws IOException {
+        boolean isInUse = !known.rules().isEmpty()
+                || known.credentials().stream().anyMatch(each -> each.type() != CredentialSummary.Type.TOKEN);
+        if (!isInUse || !RoleChoice.isSimple(known.roles())) {
+            return;
+        }
+        RoleGrant current = known.roles().getFirst();
+        if (!current.role().equalsIgnoreCase(wanted.role())
+                || !Set.copyOf(current.stacks()).equals(Set.copyOf(wanted.stacks()))
+                || !Set.copyOf(current.allowed()).equals(Set.copyOf(wanted.allowed()))) {
+            throw new IOException(user + " is " + RoleChoice.describe(known.roles())
+                    + "; omit --role, --stack and --allow to keep that, or first run \"skep user role " + user
+                    + " ROLE\"");
+        }
     }
 }

@@ -1,4 +1,4 @@
-package io.skep.cli.dashboard;
+package io.skep.cli.user;
 
 import io.nayuki.qrcodegen.QrCode;
 import java.util.ArrayList;

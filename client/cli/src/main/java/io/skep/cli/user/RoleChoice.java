@@ -1,0 +1,103 @@
+package io.skep.cli.user;
+
+import io.skep.apitypes.access.RoleGrant;
+import io.skep.apitypes.user.UserSummary;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The role of a new credential.
+ *
+ * <p>It is the user's. In 0.4.0, a command without {@code --role} made a viewer of all stacks. Those commands therefore
+ * warn when they inherit more, and in a script they inherit no role that includes that viewer's.
+ *
+ * @param roles one, unless a file inherits several access rules
+ * @param warning empty if the caller gets what they expect
+ */
+record RoleChoice(List<RoleGrant> roles, String warning) {
+    static final String GUEST = "guest";
+    static final String VIEWER = "viewer";
+    static final String INHERIT = "inherit";
+
+    /** How far the caller has agreed to the user's role. */
+    enum Consent {
+        /** By {@code --role inherit}, or by a command that has always inherited. */
+        GIVEN,
+        /** A command of 0.4.0, whose warning somebody reads. */
+        TERMINAL,
+        /** A command of 0.4.0 without a terminal. */
+        SCRIPT
+    }
+
+    static RoleChoice of(RoleGrant role) {
+        return new RoleChoice(List.of(role), "");
+    }
+
+    static RoleChoice inherited(UserSummary user, boolean forFile, Consent consent) throws IOException {
+        String name = user.name();
+        if (user.roles().isEmpty()) {
+            return of(RoleGrant.forStacks(name, consent == Consent.GIVEN ? GUEST : VIEWER, List.of()));
+        }
+        boolean sharesRules = forFile && !user.rules().isEmpty();
+        List<RoleGrant> roles = sharesRules ? user.rules() : user.roles();
+        String has = name + " is " + describe(roles);
+        if (!sharesRules && !isSimple(roles)) {
+            if (consent == Consent.GIVEN) {
+                throw new IOException(has
+                        + ", which one credential cannot inherit; choose its role with --role, or first run \"skep user role "
+                        + name + " ROLE\"");
+            }
+            return of(user.defaultRole());
+        }
+        if (consent == Consent.GIVEN || roles.stream().noneMatch(RoleChoice::exceedsViewer)) {
+            return new RoleChoice(roles, "");
+        }
+        if (consent == Consent.SCRIPT
+                && roles.stream().anyMatch(role -> scope(role).isEmpty())) {
+            return new RoleChoice(
+                    List.of(user.defaultRole()),
+                    name + " was " + describe(roles) + ", but without a terminal the default role is viewer"
+                            + (forFile ? ", for all files of the user" : "")
+                            + "; to keep a user's role, use --role inherit");
+        }
+        return new RoleChoice(
+                roles,
+                has
+                        + ", and the new credential inherits that; use --role inherit to confirm it, or --role to choose another");
+    }
+
+    /** Returns whether {@code --role}, {@code --stack} and {@code --allow} can express the roles. */
+    static boolean isSimple(List<RoleGrant> roles) {
+        return roles.size() == 1
+                && roles.getFirst().labels().isEmpty()
+                && roles.getFirst().nodes().isEmpty();
+    }
+
+    private static boolean exceedsViewer(RoleGrant role) {
+        return !Set.of(GUEST, VIEWER).contains(role.role()) || !role.allowed().isEmpty();
+    }
+
+    RoleGrant first() {
+        return roles.getFirst();
+    }
+
+    static List<String> scope(RoleGrant role) {
+        return Stream.of(role.stacks(), role.labels(), role.nodes())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Returns a text such as "operator of blog with port:80". */
+    static String describe(List<RoleGrant> roles) {
+        return roles.stream()
+                .map(role -> role.role() + listed(" of ", scope(role)) + listed(" with ", role.allowed()))
+                .collect(Collectors.joining(" and "));
+    }
+
+    private static String listed(String prefix, List<String> values) {
+        return values.isEmpty() ? "" : prefix + String.join(",", values);
+    }
+}

@@ -1,0 +1,62 @@
+package io.skep.cli.user;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.skep.apitypes.access.RoleGrant;
+import io.skep.apitypes.user.UserSummary;
+import io.skep.cli.user.RoleChoice.Consent;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RoleChoiceTest {
+    private static RoleGrant role(String text) {
+        List<String> words = List.of(text.split(" of ", -1));
+        return RoleGrant.forStacks("ben", words.getFirst(), words.subList(1, words.size()));
+    }
+
+    private static UserSummary user(List<RoleGrant> roles, List<RoleGrant> rules) {
+        return new UserSummary("ben", roles, rules, role("viewer"), List.of());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            guest            | SCRIPT   | guest            | false
+            viewer of blog   | SCRIPT   | viewer of blog   | false
+            viewer           | SCRIPT   | viewer           | false
+            operator of blog | SCRIPT   | operator of blog | true
+            operator         | SCRIPT   | viewer           | true
+            admin            | SCRIPT   | viewer           | true
+            admin            | TERMINAL | admin            | true
+            admin            | GIVEN    | admin            | false
+            """)
+    void anOlderCommandNeverSilentlyGivesMoreThanAViewer(String has, Consent consent, String gets, boolean warns)
+            throws IOException {
+        for (boolean forFile : List.of(false, true)) {
+            RoleChoice choice = RoleChoice.inherited(user(List.of(role(has)), List.of()), forFile, consent);
+            assertThat(choice.roles()).containsExactly(role(gets));
+            assertThat(!choice.warning().isEmpty()).isEqualTo(warns);
+        }
+    }
+
+    @Test
+    void ofDifferentRolesAFileInheritsThoseOfTheOtherFilesAndAPasskeyNone() throws IOException {
+        List<RoleGrant> rules = List.of(role("viewer of shop"), role("operator of blog"));
+        UserSummary ben = user(List.of(rules.getFirst(), rules.getLast(), role("admin")), rules);
+        assertThat(RoleChoice.inherited(ben, true, Consent.GIVEN).roles()).isEqualTo(rules);
+        assertThat(RoleChoice.inherited(ben, false, Consent.TERMINAL).roles()).containsExactly(ben.defaultRole());
+        assertThatThrownBy(() -> RoleChoice.inherited(ben, false, Consent.GIVEN))
+                .hasMessageContaining("skep user role ben");
+    }
+
+    @Test
+    void aPasskeyDoesNotInheritARoleWithoutItsLabelScope() {
+        List<RoleGrant> rules =
+                List.of(new RoleGrant("ben", "operator", List.of(), List.of("team=a"), List.of(), List.of()));
+        assertThatThrownBy(() -> RoleChoice.inherited(user(rules, rules), false, Consent.GIVEN))
+                .hasMessageContaining("operator of team=a");
+    }
+}

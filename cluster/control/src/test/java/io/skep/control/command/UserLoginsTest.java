@@ -1,0 +1,209 @@
+package io.skep.control.command;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.skep.control.ControlFixtures;
+import io.skep.control.ReplicatedTestState;
+import io.skep.control.TestLeader;
+import io.skep.control.follow.FollowStatus;
+import io.skep.control.login.DashboardLogins;
+import io.skep.control.login.Person;
+import io.skep.control.login.UserCredential;
+import io.skep.store.Kind;
+import io.skep.wire.AccessRule;
+import io.skep.wire.AccessRule.Role;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.FollowedStack;
+import io.skep.wire.Passkey;
+import io.skep.wire.UpdateAccess;
+import io.skep.wire.UpdateDashboardLogins;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Follows a user's role and credentials through the leader's commands. */
+class UserLoginsTest {
+    private static final String FILE = "a".repeat(64);
+    private static final String FILE_ID = "a".repeat(25);
+
+    private final ReplicatedTestState world = ControlFixtures.world();
+    private final TestLeader leader = new TestLeader(world, ControlFixtures.ids(1));
+
+    private static AccessRule role(Role role, String... stacks) {
+        return AccessRule.newBuilder()
+                .setSubject("ben")
+                .setRole(role)
+                .addAllStacks(List.of(stacks))
+                .build();
+    }
+
+    private static Command.Builder access(Consumer<UpdateAccess.Builder> change) {
+        Command.Builder command = Command.newBuilder();
+        change.accept(command.getUpdateAccessBuilder());
+        return command;
+    }
+
+    private void addFile(AccessRule role) {
+        leader.run(
+                access(change -> change.getAddUserBuilder().setFingerprint(FILE).setRule(role)));
+    }
+
+    private void invite(String id, AccessRule role) {
+        Command.Builder command = Command.newBuilder();
+        UpdateDashboardLogins.Invite.Builder invite =
+                command.getUpdateDashboardLoginsBuilder().getInviteBuilder();
+        invite.getLifetimeBuilder().setSeconds(60);
+        invite.getLoginBuilder()
+                .setId(id)
+                .setUser(role.getSubject())
+                .setRole(role.getRoleValue())
+                .addAllStacks(role.getStacksList())
+                .setSessionLifetime(invite.getLifetime())
+                .getInvitationBuilder()
+                .setHash(ByteString.copyFromUtf8(id));
+        leader.run(command);
+    }
+
+    private ApiCaller addPasskey(String id, AccessRule role) {
+        invite(id, role);
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateDashboardLoginsBuilder()
+                .getRegisterBuilder()
+                .setInvitationHash(ByteString.copyFromUtf8(id))
+                .setPasskey(Passkey.getDefaultInstance());
+        leader.run(command);
+        return DashboardLogins.caller(
+                requireNonNull(leader.state().dashboardLogins().get(id)));
+    }
+
+    private Person ben() {
+        return Person.find(leader.state(), world.now(), "ben").orElseThrow();
+    }
+
+    private String refusal(Command.Builder command) {
+        return requireNonNull(leader.attempt(command).error()).text();
+    }
+
+    @Test
+    void differentRolesStayUntilOneIsSet() {
+        addFile(role(Role.OPERATOR, "blog"));
+        ApiCaller phone = addPasskey("phone", role(Role.VIEWER, "shop"));
+        assertThat(ben().roles()).containsExactly(role(Role.OPERATOR, "blog"), role(Role.VIEWER, "shop"));
+        assertThat(ben().defaultRole()).isEqualTo(role(Role.VIEWER, "blog", "shop"));
+
+        leader.run(access(change -> change.setSetRole(role(Role.NONE))));
+        assertThat(ben().roles()).containsExactly(role(Role.NONE));
+        assertThat(ben().rules()).isEmpty();
+        assertThat(ben().defaultRole()).isEqualTo(role(Role.NONE));
+        assertThat(DashboardLogins.isCurrent(leader.state(), phone)).isFalse();
+
+        leader.run(access(change -> change.setSetRole(role(Role.ADMIN))));
+        assertThat(ben().roles()).containsExactly(role(Role.ADMIN)).isEqualTo(ben().rules());
+        assertThat(ben().defaultRole()).isEqualTo(role(Role.VIEWER));
+    }
+
+    @Test
+    void theRoleOutlastsALostPasskeyAndAnExpiredInvitation() {
+        addPasskey("phone", role(Role.ADMIN));
+        leader.run(access(change -> change.setRemoveUser("phone")));
+        assertThat(ben().credentials()).isEmpty();
+        assertThat(ben().roles()).containsExactly(role(Role.ADMIN));
+
+        invite("second", role(Role.VIEWER, "blog"));
+        leader.advance(Duration.ofMinutes(2));
+        assertThat(ben().roles()).containsExactly(role(Role.VIEWER, "blog"));
+        invite("other", role(Role.NONE).toBuilder().setSubject("anna").build());
+        assertThat(leader.state().dashboardLogins().get("second")).isNull();
+        assertThat(ben().roles()).containsExactly(role(Role.VIEWER, "blog"));
+
+        leader.run(access(change -> change.setRemoveUser("ben")));
+        assertThat(Person.all(leader.state(), world.now())).map(Person::name).containsExactly("anna");
+    }
+
+    @Test
+    void aFormerRoleDoesNotReturn() {
+        invite("mistake", role(Role.ADMIN));
+        addPasskey("phone", role(Role.NONE));
+        leader.advance(Duration.ofMinutes(2));
+        leader.run(access(change -> change.setRemoveUser("phone")));
+        assertThat(ben().roles()).containsExactly(role(Role.NONE));
+    }
+
+    @Test
+    void aFollowedStackHasItsOwnersNewRole() {
+        ApiCaller owner = addPasskey("phone", role(Role.OPERATOR, "blog"));
+        leader.change(transaction -> transaction.put(
+                Kind.FOLLOWED_STACK,
+                FollowedStack.newBuilder().setId("blog").setOwner(owner).build()));
+        leader.run(access(change -> change.setSetRole(role(Role.ADMIN))));
+        assertThat(suspension()).isNull();
+        assertThat(ben().rules()).as("rules for certificates").isEmpty();
+        leader.run(access(change -> change.setSetRole(role(Role.VIEWER))));
+        assertThat(suspension()).contains("may no longer deploy");
+    }
+
+    private @Nullable String suspension() {
+        return FollowStatus.suspension(
+                leader.state(),
+                requireNonNull(leader.state().table(Kind.FOLLOWED_STACK).get("blog")));
+    }
+
+    @Test
+    void theUseOfAFileIsStoredHourlyAndOutsideTheClusterObject() {
+        addFile(role(Role.VIEWER));
+        Cluster cluster = leader.state().cluster();
+        assertThat(ben().credentials().getFirst().lastUsedAt()).isNull();
+        Instant first = world.now();
+        assertThat(useAfter(Duration.ZERO)).isEqualTo(first);
+        assertThat(leader.state().cluster()).isEqualTo(cluster);
+        assertThat(useAfter(Duration.ofMinutes(59))).isEqualTo(first);
+        assertThat(useAfter(Duration.ofMinutes(1))).isEqualTo(first.plus(Duration.ofHours(1)));
+        assertThat(ben().roles()).containsExactly(role(Role.VIEWER));
+    }
+
+    private @Nullable Instant useAfter(Duration time) {
+        leader.advance(time);
+        leader.run(access(change -> change.setUsedCertificate(FILE)));
+        return ben().credentials().getFirst().lastUsedAt();
+    }
+
+    @Test
+    void namesCredentials() {
+        addFile(role(Role.VIEWER));
+        addPasskey("k3x9z", role(Role.VIEWER));
+        assertThat(ben().credentials()).map(UserCredential::name).containsExactly("file-aaaa", "passkey-k3x9");
+        leader.run(rename(FILE_ID, "laptop"));
+        leader.run(rename("k3x9z", "old phone"));
+        assertThat(ben().credentials()).map(UserCredential::name).containsExactly("laptop", "old phone");
+        assertThat(refusal(rename("k3x9z", "a\nb"))).startsWith("invalid credential name");
+        assertThat(refusal(rename("other", "a"))).startsWith("credential other not found");
+    }
+
+    private static Command.Builder rename(String id, String name) {
+        return access(change -> change.getRenameBuilder().setId(id).setName(name));
+    }
+
+    @Test
+    void rejectsInvalidRoleChanges() {
+        addFile(role(Role.ADMIN));
+        ApiCaller file =
+                ApiCaller.newBuilder().setName("ben").setFingerprint(FILE).build();
+        for (ApiCaller caller : List.of(file, addPasskey("phone", role(Role.ADMIN)))) {
+            assertThat(refusal(access(change -> change.setSetRole(role(Role.VIEWER)))
+                            .setCaller(caller)))
+                    .startsWith("this change would lock you out");
+        }
+        assertThat(refusal(access(change -> change.setSetRole(role(Role.NONE, "blog")))))
+                .startsWith("the guest role cannot have a scope");
+        assertThat(refusal(access(change -> change.getSetRoleBuilder().setSubject("Ben"))))
+                .startsWith("user Ben not found (did you mean ben?)");
+        assertThat(ben().roles()).containsExactly(role(Role.ADMIN));
+    }
+}

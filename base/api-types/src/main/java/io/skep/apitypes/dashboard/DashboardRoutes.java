@@ -18,9 +18,7 @@ public final class DashboardRoutes {
     /** Stops the dashboard and ends all sessions, for {@code skep dashboard down}. */
     public static final ApiRoute<None, None, None> DISABLE = ApiRoute.of("DELETE", "/skep/dashboard");
 
-    /**
-     * Creates an invitation, for {@code skep dashboard invite}. The status is 409 while the dashboard has no address.
-     */
+    /** Creates an invitation, for {@code skep user invite}. The status is 409 while the dashboard has no address. */
     public static final ApiRoute<None, InvitationRequest, InvitationLink> INVITE = ApiRoute.of(
                     "POST", "/skep/dashboard/logins")
             .takes(InvitationRequest.class)

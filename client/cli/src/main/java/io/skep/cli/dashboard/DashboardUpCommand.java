@@ -63,7 +63,7 @@ final class DashboardUpCommand implements Callable<Integer> {
         if (publicLogin && !isPublic) {
             terminal.out().println("Its login page accepts all clients.");
         }
-        terminal.out().println("Invite a user with \"skep dashboard invite USER\".");
+        terminal.out().println("Invite a user with \"skep user invite USER\".");
         return CommandLine.ExitCode.OK;
     }
 

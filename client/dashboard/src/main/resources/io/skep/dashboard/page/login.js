@@ -86,7 +86,7 @@ function update(change) {
     h('button', { type: 'button', class: 'primary', 'aria-disabled': String(busy), onclick: () => attempt(logIn) },
       invitation ? 'Create a passkey' : 'Log in with a passkey'),
     problem && notice('critical', problem),
-    !invitation && h('small', {}, 'No passkey yet? Ask an administrator to run ', code('skep dashboard invite'), '.'),
+    !invitation && h('small', {}, 'No passkey yet? Ask an administrator to run ', code('skep user invite'), '.'),
   ]);
 }
 

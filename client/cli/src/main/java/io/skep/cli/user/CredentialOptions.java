@@ -54,8 +54,13 @@ final class CredentialOptions {
         }
         RoleGrant given = new RoleGrant(
                 user, role == null || asked ? RoleChoice.VIEWER : role, stacks, List.of(), List.of(), allowed);
-        if (namesRole() || hasDetails) {
+        if (namesRole()) {
             return RoleChoice.of(given);
+        }
+        if (hasDetails) {
+            return users.find(user)
+                    .map(existing -> RoleChoice.viewer(existing, given))
+                    .orElseGet(() -> RoleChoice.of(given));
         }
         if (asked || alwaysInherits) {
             users.requireSupport("inheriting a role");

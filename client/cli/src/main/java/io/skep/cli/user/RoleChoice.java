@@ -36,6 +36,20 @@ record RoleChoice(List<RoleGrant> roles, String warning) {
         return new RoleChoice(List.of(role), "");
     }
 
+    /** Returns the viewer that {@code --stack} or {@code --allow} alone asks for, by default of the user's stacks. */
+    static RoleChoice viewer(UserSummary user, RoleGrant given) {
+        List<String> stacks = given.stacks().isEmpty() ? user.defaultRole().stacks() : given.stacks();
+        List<RoleGrant> roles =
+                List.of(new RoleGrant(user.name(), VIEWER, stacks, List.of(), List.of(), given.allowed()));
+        boolean isViewer = user.roles().stream().allMatch(role -> role.role().equals(VIEWER));
+        return new RoleChoice(
+                roles,
+                isViewer
+                        ? ""
+                        : user.name() + " was " + describe(user.roles())
+                                + ", but --stack or --allow without --role gives the viewer role");
+    }
+
     static RoleChoice inherited(UserSummary user, boolean forFile, Consent consent) throws IOException {
         String name = user.name();
         if (user.roles().isEmpty()) {

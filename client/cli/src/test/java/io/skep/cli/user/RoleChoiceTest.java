@@ -43,6 +43,16 @@ class RoleChoiceTest {
     }
 
     @Test
+    void aFurtherPermissionAloneOpensNoOtherStack() {
+        UserSummary ben =
+                new UserSummary("ben", List.of(role("operator of blog")), List.of(), role("viewer of blog"), List.of());
+        RoleChoice choice = RoleChoice.viewer(
+                ben, new RoleGrant("ben", "viewer", List.of(), List.of(), List.of(), List.of("environment")));
+        assertThat(RoleChoice.describe(choice.roles())).isEqualTo("viewer of blog with environment");
+        assertThat(choice.warning()).startsWith("ben was operator of blog");
+    }
+
+    @Test
     void ofDifferentRolesAFileInheritsThoseOfTheOtherFilesAndAPasskeyNone() throws IOException {
         List<RoleGrant> rules = List.of(role("viewer of shop"), role("operator of blog"));
         UserSummary ben = user(List.of(rules.getFirst(), rules.getLast(), role("admin")), rules);

@@ -153,7 +153,7 @@ final class DashboardLoginCommands {
             throw new CommandException(
                     Code.NOT_FOUND, "no dashboard login found for " + name + "; list them with \"skep dashboard ls\"");
         }
-        var _ = new UserLogins(transaction, now).remove(name);
+        new UserLogins(transaction, now).revoke(name);
     }
 
     private void enable(UpdateDashboardLogins.Enable enable) {

@@ -66,6 +66,16 @@ final class UserLogins {
         return one != null || !all.isEmpty();
     }
 
+    /** Like {@link #remove}, for a user whose certificates stay valid. */
+    void revoke(String name) {
+        DashboardLogin record = Person.record(transaction.state(), name);
+        if (record.getCertificateUsesCount() > 0) {
+            of(name).stream().filter(login -> !Person.isRecord(login)).forEach(this::delete);
+        } else {
+            var _ = remove(name);
+        }
+    }
+
     void removeExpiredInvitations() {
         Set<String> users = transaction.state().dashboardLogins().values().stream()
                 .filter(this::isExpired)

@@ -165,6 +165,11 @@ class UserLoginsTest {
         assertThat(leader.state().cluster()).isEqualTo(cluster);
         assertThat(useAfter(Duration.ofMinutes(59))).isEqualTo(first);
         assertThat(useAfter(Duration.ofMinutes(1))).isEqualTo(first.plus(Duration.ofHours(1)));
+
+        addPasskey("phone", role(Role.ADMIN));
+        leader.run(Command.newBuilder()
+                .setUpdateDashboardLogins(UpdateDashboardLogins.newBuilder().setRevoke("ben")));
+        assertThat(ben().credentials()).map(UserCredential::lastUsedAt).containsExactly(world.now());
         assertThat(ben().roles()).containsExactly(role(Role.VIEWER));
     }
 

@@ -70,7 +70,8 @@ public final class ProxyLab {
         createScript(List.of("/app/app.mjs"), service, names, flags);
     }
 
-    void createScript(List<String> script, String service, String names, String... flags) {
+    /** Like {@link #createApp}, with another script under {@code /app} and its arguments. */
+    public void createScript(List<String> script, String service, String names, String... flags) {
         List<String> command = new ArrayList<>(List.of(
                 "service",
                 "create",

@@ -192,4 +192,11 @@ final class ContainerResolver implements EmbeddedDnsServer.Resolver {
         return !endpoint.getNetworkName().equals(LocalNetwork.BRIDGE)
                 && !endpoint.getNetworkName().equals(LocalNetwork.GATEWAY_BRIDGE);
     }
+
+    @Override
+    public void forwardingFailed() {
+        if (client.sandbox().getDnsCount() == 0) {
+            networks.hostDns().recordFailure();
+        }
+    }
 }

@@ -1,6 +1,7 @@
 package io.skep.network;
 
 import io.skep.common.EngineException;
+import io.skep.common.NodeCondition;
 import io.skep.common.OciMount;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.EndpointSettings;
@@ -52,6 +53,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     private final PortPublisher ports;
     private final LegacyLinks links;
     private final SandboxDns dns;
+    private final ResolverWatch resolverWatch;
     private volatile @Nullable HostReconciler reconciler;
 
     /**
@@ -68,6 +70,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         endpoints = new SandboxEndpoints(networks, validator, files);
         ports = new PortPublisher(networks.host(), store, networks.hostNetwork());
         links = new LegacyLinks(sandboxes, files);
+        resolverWatch = new ResolverWatch(networks, files, sandboxes);
         dns = new SandboxDns(
                 networks.host(), files, live -> new ContainerResolver(live, sandboxes, networks), executor);
     }
@@ -367,9 +370,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
         if (observer == null) {
             return SandboxObservation.UNKNOWN;
         }
-        return joined
-                ? new SandboxObservation(observer.sockets(withUdp), List.of(), "", Set.of())
-                : observer.observe(withUdp, ownSetup);
+        return joined ? observer.observeSockets(withUdp) : observer.observe(withUdp, ownSetup);
     }
 
     /** Enables the repair of the host's network state, from the end of {@link #recover} until this is closed. */
@@ -380,6 +381,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
     NetworkDiff reconcileOnce(boolean ruleset, Predicate<String> due) throws IOException {
         NetworkDiff differences = NetworkDiff.repairing(sandboxes.containerNames(), ruleset, due);
         new NetworkCheck(networks, sandboxes.directory(), sandboxes.all(), differences).run(List.of());
+        networks.conditions().replace(NodeCondition.Type.ROUTING, RouteDiversions.find(networks, differences));
         return differences;
     }
 
@@ -393,6 +395,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
             HostReconciler current = reconciler;
             if (current != null) {
                 current.start(!done);
+                resolverWatch.start();
             }
         }
     }
@@ -438,6 +441,7 @@ public final class LocalNetworking implements Networking, AutoCloseable {
 
     /** Closes the sockets and leaves the host as it is, as a killed process does. */
     public void closeSockets() throws IOException {
+        resolverWatch.close();
         HostReconciler current = reconciler;
         if (current != null) {
             current.close();

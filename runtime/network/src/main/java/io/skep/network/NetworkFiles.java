@@ -11,8 +11,11 @@ import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,6 +29,11 @@ import java.util.function.Supplier;
 public final class NetworkFiles {
     /** The address of the embedded DNS server in the container's namespace. */
     static final String EMBEDDED_SERVER = "127.0.0.11";
+
+    private static final String RESOLV_CONF = "resolv.conf";
+
+    /** A copy of what Skep has written, which shows whether the container has edited its file. */
+    private static final String RESOLV_CONF_WRITTEN = "resolv.conf.written";
 
     private static final String LABEL_SERVICE = "com.docker.swarm.service.name";
     private static final List<String> PUBLIC_SERVERS = List.of("8.8.8.8", "8.8.4.4");
@@ -113,8 +121,7 @@ public final class NetworkFiles {
     Supplier<List<EmbeddedDnsServer.Upstream>> upstreams(
             List<String> given, NetworkNamespace container, NetworkNamespace host) {
         NetworkNamespace from = given.isEmpty() ? host : container;
-        List<String> fixed = given.isEmpty() ? settings.dns() : given;
-        return () -> (fixed.isEmpty() ? hostResolver.localServers() : HostResolver.addresses(fixed))
+        return () -> (given.isEmpty() ? defaultServers() : HostResolver.addresses(given))
                 .stream()
                         .map(server -> new EmbeddedDnsServer.Upstream(server, from))
                         .toList();
@@ -154,7 +161,6 @@ public final class NetworkFiles {
             throws IOException {
         Path own = containers.directory(container.getId());
         Files.createDirectories(own);
-        boolean host = container.getHostConfig().getNetworkMode().equals("host");
         writeHosts(container, endpoints, userNetwork, gateway, links);
         Files.writeString(
                 own.resolve("hostname"),
@@ -162,6 +168,14 @@ public final class NetworkFiles {
                                 ? Networks.shortId(container.getId())
                                 : container.getConfig().getHostname())
                         + "\n");
+        synchronized (this) {
+            writeResolvConf(own, resolvConf(container, embeddedDns));
+        }
+        return mounts(container.getId(), container.getHostConfig().getReadonlyRootfs());
+    }
+
+    private String resolvConf(ContainerRecord container, boolean embeddedDns) throws IOException {
+        boolean host = container.getHostConfig().getNetworkMode().equals("host");
         ResolvConf resolver = resolver(container.getHostConfig());
         if (embeddedDns) {
             List<String> options = new ArrayList<>(resolver.options());
@@ -176,8 +190,46 @@ public final class NetworkFiles {
             resolver = new ResolvConf(
                     reachable.isEmpty() ? PUBLIC_SERVERS : reachable, resolver.search(), resolver.options());
         }
-        Files.writeString(own.resolve("resolv.conf"), resolver.text());
-        return mounts(container.getId(), container.getHostConfig().getReadonlyRootfs());
+        return resolver.text();
+    }
+
+    private static void writeResolvConf(Path directory, String text) throws IOException {
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        for (String name : List.of(RESOLV_CONF, RESOLV_CONF_WRITTEN)) {
+            // Truncated last, so that neither a concurrent lookup nor a full disk finds it empty.
+            Path file =
+                    Files.write(directory.resolve(name), bytes, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                channel.truncate(bytes.length);
+            }
+        }
+    }
+
+    /** Applies the host's DNS settings to a running container that has not edited its file; true if it changed. */
+    synchronized boolean refreshResolvConf(LiveSandbox live) throws IOException {
+        Path own = containers.directory(live.containerId());
+        Path file = own.resolve(RESOLV_CONF);
+        Path written = own.resolve(RESOLV_CONF_WRITTEN);
+        String wanted = resolvConf(record(live.containerId()), live.hasDnsServer());
+        if (!Files.exists(written)) {
+            // An earlier release has started the container.
+            Files.writeString(written, wanted);
+        }
+        if (Files.readString(written).equals(wanted) || Files.mismatch(file, written) >= 0) {
+            return false;
+        }
+        writeResolvConf(own, wanted);
+        return true;
+    }
+
+    /** Returns the host's DNS settings, as programs inside and outside its network namespace need them. */
+    List<ResolvConf> hostSettings() throws IOException {
+        return List.of(hostResolver.local(), hostResolver.uplink());
+    }
+
+    /** Returns the upstream servers of containers that name none. */
+    List<InetAddress> defaultServers() {
+        return settings.dns().isEmpty() ? hostResolver.localServers() : HostResolver.addresses(settings.dns());
     }
 
     /** Reads a container's stored record. */
@@ -274,7 +326,7 @@ public final class NetworkFiles {
     List<OciMount> mounts(String containerId, boolean readOnly) {
         Path own = containers.directory(containerId);
         List<OciMount> mounts = new ArrayList<>();
-        for (String name : List.of("resolv.conf", "hostname", "hosts")) {
+        for (String name : List.of(RESOLV_CONF, "hostname", "hosts")) {
             mounts.add(new OciMount(
                     "/etc/" + name,
                     "bind",

@@ -8,6 +8,7 @@ import io.skep.common.Times;
 import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.NetworkRecord;
+import io.skep.network.dns.HostDnsMonitor;
 import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.Firewall;
 import io.skep.network.kernel.IcmpPinger;
@@ -77,6 +78,7 @@ public final class Networks implements AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
     private final Path clusterDirectory;
     private final DataPathMonitor dataPath;
+    private final HostDnsMonitor hostDns;
     private volatile @Nullable ClusterNetworks cluster;
     private final Map<String, TaskDnsNames> taskNames = new ConcurrentHashMap<>();
     private volatile SwarmNetworkAttacher attacher = SwarmNetworkAttacher.NONE;
@@ -115,6 +117,7 @@ public final class Networks implements AutoCloseable {
                 host, store, bridges, "skep_" + tag, execRoot.resolve("network-rules"), settings.forward(), lock);
         dataPath = new DataPathMonitor(
                 host, () -> Optional.ofNullable(cluster).flatMap(ClusterNetworks::probeTargets), conditions);
+        hostDns = new HostDnsMonitor(host, directory.resolve("host-dns"), conditions);
         createPredefined(LocalNetwork.HOST, LocalNetwork.HOST);
         createPredefined(LocalNetwork.NONE, "null");
         new DefaultBridgeNetwork(settings.bridge(), store, subnets, bridges).sync();
@@ -387,6 +390,14 @@ public final class Networks implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    HostDnsMonitor hostDns() {
+        return hostDns;
+    }
+
+    boolean isInSwarm() {
+        return attacher.isInSwarm();
     }
 
     /** Returns the probes of the paths to the other nodes of the swarm. */

@@ -1,6 +1,8 @@
 package io.skep.network;
 
 import io.skep.network.kernel.NamespaceProbe.BoundSocket;
+import io.skep.network.kernel.ServerConnection;
+import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,13 @@ public record SandboxObservation(
         @Nullable List<BoundSocket> sockets,
         List<String> problems,
         String publishedAddress,
-        Set<Integer> forwardedPorts) {
-    public static final SandboxObservation UNKNOWN = new SandboxObservation(null, List.of(), "", Set.of());
+        Set<Integer> forwardedPorts,
+        Connections connections) {
+    public static final SandboxObservation UNKNOWN =
+            new SandboxObservation(null, List.of(), "", Set.of(), (_, _) -> List.of());
+
+    /** Lists the current connections to some ports on demand, because that costs more than all the rest. */
+    public interface Connections {
+        List<ServerConnection> to(Set<Integer> ports, int limit) throws IOException;
+    }
 }

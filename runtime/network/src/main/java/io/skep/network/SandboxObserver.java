@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +38,12 @@ final class SandboxObserver implements AutoCloseable {
         this.probe = NamespaceProbe.open(live.requireNamespace());
     }
 
-    List<BoundSocket> sockets(boolean withUdp) throws IOException {
+    /** Observes the namespace for a container that only shares it, and so repairs nothing. */
+    SandboxObservation observeSockets(boolean withUdp) throws IOException {
+        return new SandboxObservation(sockets(withUdp), List.of(), "", Set.of(), probe::connections);
+    }
+
+    private List<BoundSocket> sockets(boolean withUdp) throws IOException {
         List<BoundSocket> sockets = probe.sockets(withUdp);
         sockets.removeIf(socket -> EmbeddedDnsServer.ADDRESS.equals(socket.address()));
         return sockets;
@@ -62,7 +68,8 @@ final class SandboxObserver implements AutoCloseable {
                 live.publishedEndpoint()
                         .map(endpoint -> endpoint.getSettings().getIpAddress())
                         .orElse(""),
-                forwarding.tcpPorts());
+                forwarding.tcpPorts(),
+                probe::connections);
     }
 
     private void reconcile(BooleanSupplier ownSetup) throws IOException {

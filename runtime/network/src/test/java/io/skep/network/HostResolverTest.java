@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
+import io.skep.engine.record.Sandbox;
 import io.skep.network.dns.DnsClient;
 import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.NetworkNamespace;
@@ -133,5 +134,25 @@ final class HostResolverTest {
         assertThat(files().resolver(host.addDnsSearch(".").build()).search()).isEmpty();
         assertThat(files().resolver(host.setNetworkMode("back").build()).options())
                 .containsExactly("edns0", "trust-ad");
+    }
+
+    @Test
+    void aRunningContainerFollowsTheHostUntilItEditsItsFile() throws IOException {
+        Path ofHost = Files.writeString(directory.resolve("resolv.conf"), "nameserver 192.168.100.100\n");
+        files().write(ContainerRecord.newBuilder().setId("web").build(), List.of(), false, false, "", List.of());
+        LiveSandbox live =
+                new LiveSandbox(Sandbox.newBuilder().setContainerId("web").build(), null);
+        // Like a bind mount, a hard link shows only changes in place.
+        Path mounted = Files.createLink(directory.resolve("mounted"), directory.resolve("web/resolv.conf"));
+        assertThat(files().refreshResolvConf(live)).isFalse();
+
+        Files.writeString(ofHost, "nameserver 192.168.1.2\n");
+        assertThat(files().refreshResolvConf(live)).isTrue();
+        assertThat(mounted).hasContent("nameserver 192.168.1.2\n");
+
+        Files.writeString(mounted, "nameserver 10.64.0.1\n");
+        Files.writeString(ofHost, "nameserver 192.168.1.3\n");
+        assertThat(files().refreshResolvConf(live)).isFalse();
+        assertThat(mounted).hasContent("nameserver 10.64.0.1\n");
     }
 }

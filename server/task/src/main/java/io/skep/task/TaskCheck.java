@@ -47,9 +47,11 @@ final class TaskCheck {
     private final EngineExecutor executor;
     private final Container container;
     private final Set<Integer> udpPorts;
+    private final QueueWatch queues;
 
     /** @param udpPorts the only UDP sockets that are reported, because those of clients look the same */
-    TaskCheck(EngineExecutor executor, Container container, Set<Integer> udpPorts) {
+    TaskCheck(EngineExecutor executor, Container container, Set<Integer> udpPorts, QueueWatch queues) {
+        this.queues = queues;
         this.executor = executor;
         this.container = container;
         this.udpPorts = udpPorts;
@@ -59,7 +61,7 @@ final class TaskCheck {
      * Returns null while Skep itself interrupts the task: briefly for a backup, for a restart or the host's shutdown.
      */
     @Nullable
-    Result run(Task task) throws IOException, InterruptedException {
+    Result run(Task task, Duration age) throws IOException, InterruptedException {
         ContainerRecord record = container.record();
         ContainerUsage usage = container.usage();
         Duration pause = executor.backupPause(container);
@@ -70,6 +72,7 @@ final class TaskCheck {
             return null;
         }
         if (pause != null) {
+            queues.reset();
             return new Result(
                     null,
                     List.of(step(
@@ -92,6 +95,12 @@ final class TaskCheck {
                                 && (each.address() == null || !each.address().isLoopbackAddress()))
                         .toList();
         checkProcess(record, usage, reachable, broken);
+        if (broken.isEmpty()) {
+            queues.sample(reachable, network.connections(), usage::inboundConnections, age);
+            queues.stalled(task.getId(), age).ifPresent(broken::add);
+        } else {
+            queues.reset();
+        }
         if (task.getNetworkTaskId().isEmpty()) {
             checkPorts(task, network, reachable, broken);
         }
@@ -202,15 +211,6 @@ final class TaskCheck {
                     Step.PROCESS,
                     "has a process stopped by a signal, while clients wait",
                     "find the process in state T, and send it SIGCONT\ndocker top " + id + " -o pid,stat,args"));
-        } else {
-            sockets.stream()
-                    .filter(each -> each.waiting() > each.backlog())
-                    .mapToInt(BoundSocket::port)
-                    .min()
-                    .ifPresent(port -> broken.add(step(
-                            Step.PROCESS,
-                            "does not accept the clients of port " + port + "/tcp, whose queue is full",
-                            "the application hangs or is overloaded; check its logs\ndocker logs " + id)));
         }
     }
 

@@ -36,6 +36,7 @@ final class TaskObserver {
 
     private final Container container;
     private final TaskCheck check;
+    private final QueueWatch queues;
     private final StorageWatch storage;
     private final ReachabilityFilter filter;
     private final Runnable onChange;
@@ -70,7 +71,8 @@ final class TaskObserver {
         this.report = reported;
         Set<Integer> tcp = TaskPorts.served(task);
         Set<Integer> udp = TaskPorts.published(task, Protocol.UDP);
-        this.check = new TaskCheck(executor, container, udp);
+        this.queues = new QueueWatch(TaskPorts.published(task, Protocol.TCP));
+        this.check = new TaskCheck(executor, container, udp, queues);
         this.filter = new ReachabilityFilter(report, socket -> socket.getUdp() || tcp.contains(socket.getPort()));
         this.hasClients = !tcp.isEmpty() || !udp.isEmpty();
         ContainerState state = container.record().getState();
@@ -108,12 +110,13 @@ final class TaskObserver {
         run = Run.of(container.record().getState());
         if (run.pid() != before.pid()) {
             filter.restarted(age);
+            queues.reset();
         }
         boolean due = !run.equals(before) || now - dueNanos >= 0;
         if (due) {
             observe(task, age);
             Duration starting = hasClients && !filter.hasServed() ? TaskPorts.STARTUP_MAX : STARTING;
-            boolean unsettled = filter.isUndecided() || age.compareTo(starting) < 0;
+            boolean unsettled = filter.isUndecided() || queues.isUndecided(age) || age.compareTo(starting) < 0;
             dueNanos = next(System.nanoTime(), unsettled ? SHORT_PERIOD : PERIOD);
         }
         if (due || storage.awaitsFirstFile()) {
@@ -142,7 +145,7 @@ final class TaskObserver {
     private void observe(Task task, Duration age) throws InterruptedException {
         TaskCheck.Result result;
         try {
-            result = check.run(task);
+            result = check.run(task, age);
         } catch (IOException | EngineException e) {
             LOG.debug("failed to check task: task.id={}: {}", task.getId(), e.getMessage());
             return;

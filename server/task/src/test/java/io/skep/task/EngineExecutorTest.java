@@ -322,11 +322,11 @@ final class EngineExecutorTest {
         worker.assign(task.toBuilder(), TaskState.RUNNING);
         until(TaskState.RUNNING);
         Container container = engine.containers().require("web.3.one");
-        TaskCheck check = new TaskCheck(worker.executor, container, Set.of());
+        TaskCheck check = new TaskCheck(worker.executor, container, Set.of(), new QueueWatch(Set.of()));
         assertThat(brokenSteps(check, task)).isEmpty();
 
         try (var _ = worker.jobs.pauses().pause(List.of(container))) {
-            assertThat(check.run(task)).isNull();
+            assertThat(check.run(task, java.time.Duration.ZERO)).isNull();
         }
 
         container.pause();
@@ -342,7 +342,7 @@ final class EngineExecutorTest {
     }
 
     private static List<String> brokenSteps(TaskCheck check, Task task) throws Exception {
-        return Objects.requireNonNull(check.run(task)).broken().stream()
+        return Objects.requireNonNull(check.run(task, java.time.Duration.ZERO)).broken().stream()
                 .map(BrokenStep::getMessage)
                 .toList();
     }

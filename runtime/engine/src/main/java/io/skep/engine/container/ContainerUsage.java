@@ -155,6 +155,18 @@ public final class ContainerUsage {
         return 0;
     }
 
+    /** Returns how many inbound TCP connections the container's network namespace has had. */
+    public long inboundConnections() {
+        List<List<String>> tcp = KernelFile.read(root + "/proc/" + pid + "/net/snmp")
+                .text()
+                .lines()
+                .filter(line -> line.startsWith("Tcp:"))
+                .map(line -> List.of(line.split(" ", -1)))
+                .toList();
+        int column = tcp.size() == 2 ? tcp.getFirst().indexOf("PassiveOpens") : -1;
+        return column < 0 ? 0 : KernelFile.numberAt(tcp.getLast().get(column), 0);
+    }
+
     /** Returns the interfaces of the container's network namespace, without loopback. */
     public List<NetworkIo> networkIo() {
         String table = KernelFile.read(root + "/proc/" + pid + "/net/dev").text();

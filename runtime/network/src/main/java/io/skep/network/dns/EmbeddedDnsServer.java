@@ -62,6 +62,9 @@ public final class EmbeddedDnsServer implements AutoCloseable {
             return false;
         }
 
+        /** Called when no upstream server has answered a query. */
+        default void forwardingFailed() {}
+
         /** Returns the name of an address. */
         Optional<String> name(InetAddress address);
     }
@@ -251,7 +254,12 @@ public final class EmbeddedDnsServer implements AutoCloseable {
                     .limit(UPSTREAMS_MAX)
                     .map(each -> DnsForwarder.Server.of(each.address(), each.namespace()))
                     .toList();
-            return forwarder.forward(servers, question, datagram);
+            byte[] response = forwarder.forward(servers, question, datagram);
+            // A single label is most likely a service that is not running.
+            if (DnsForwarder.isError(response) && question.name().indexOf('.') >= 0) {
+                names.forwardingFailed();
+            }
+            return response;
         }
     }
 

@@ -35,11 +35,13 @@ final class UpstreamProbe {
 
     /** Blocks until the server responds or the query times out. */
     Result test(InetSocketAddress server) {
+        return test(new DnsForwarder.Server(server, NetworkNamespace.ofProcess()));
+    }
+
+    Result test(DnsForwarder.Server server) {
         String name = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()) + suffix;
         try {
-            byte[] answer = forwarder.queryUdp(
-                    new DnsForwarder.Server(server, NetworkNamespace.ofProcess()),
-                    DnsQuestion.of(name, DnsQuestion.TYPE_TXT));
+            byte[] answer = forwarder.queryUdp(server, DnsQuestion.of(name, DnsQuestion.TYPE_TXT));
             if (new String(answer, StandardCharsets.ISO_8859_1).contains(MARKER)) {
                 return Result.LOOP;
             }

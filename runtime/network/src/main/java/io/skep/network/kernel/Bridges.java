@@ -235,7 +235,8 @@ public final class Bridges {
                         .map(Netlink.Link::index)
                         .toList();
                 return netlink.routes().stream()
-                        .filter(route -> route.destination().length() > 0 && !except.contains(route.link()))
+                        // VPN clients split the default route into halves or quarters.
+                        .filter(route -> route.destination().length() >= Byte.SIZE && !except.contains(route.link()))
                         .map(Netlink.Route::destination)
                         .toList();
             }

@@ -26,6 +26,8 @@ public final class IcmpPinger implements Pinger {
     private static final int REQUEST_IPV6 = 128;
     private static final int REPLY_IPV6 = (byte) 129;
     private static final int HEADER_BYTES = 8;
+    private static final int IPV4_HEADER_BYTES = 20;
+    private static final int IPV6_HEADER_BYTES = 40;
     private static final int RECEIVE_BYTES = 128;
     private static final int NONE = -1;
 
@@ -44,9 +46,15 @@ public final class IcmpPinger implements Pinger {
 
     @Override
     public void ping(InetAddress other) throws IOException {
+        ping(other, 0);
+    }
+
+    /** Sends a request that is padded to an IP packet of this size. Its reply is as large. */
+    public void ping(InetAddress other, int packetBytes) throws IOException {
         byte[] address = other.getAddress();
         boolean isSix = address.length == 16;
-        ByteBuffer message = ByteBuffer.allocate(HEADER_BYTES + token.length + address.length)
+        int padded = packetBytes - (isSix ? IPV6_HEADER_BYTES : IPV4_HEADER_BYTES);
+        ByteBuffer message = ByteBuffer.allocate(Math.max(padded, HEADER_BYTES + token.length + address.length))
                 .put((byte) (isSix ? REQUEST_IPV6 : REQUEST))
                 .position(HEADER_BYTES)
                 .put(token)
@@ -77,7 +85,7 @@ public final class IcmpPinger implements Pinger {
         return isSix ? six : four;
     }
 
-    /** Returns the Internet checksum of the remaining bytes, whose number is even. */
+    /** Returns the Internet checksum of the remaining bytes. If their number is odd, the last must be zero. */
     static short checksum(ByteBuffer message) {
         int sum = 0;
         while (message.remaining() > 1) {
@@ -99,10 +107,11 @@ public final class IcmpPinger implements Pinger {
                     // An IPv4 packet comes with its header.
                     int start = socket == four ? (packet[0] & 0xf) * 4 : 0;
                     int data = start + HEADER_BYTES + token.length;
-                    if (packet.length > data
+                    int end = data + (socket == four ? 4 : 16);
+                    if (packet.length >= end
                             && packet[start] == (socket == four ? REPLY : REPLY_IPV6)
                             && Arrays.equals(packet, start + HEADER_BYTES, data, token, 0, token.length)) {
-                        replied.add(InetAddress.getByAddress(Arrays.copyOfRange(packet, data, packet.length)));
+                        replied.add(InetAddress.getByAddress(Arrays.copyOfRange(packet, data, end)));
                     }
                 }
             }

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,9 +34,9 @@ public final class NamespaceProbe implements AutoCloseable {
     private static final int SOCKET_ID_BYTES = 48;
     private static final int PORT_OFFSET = 4;
     private static final int ADDRESS_OFFSET = 8;
-    private static final int WAITING_OFFSET = 56;
+    static final int WAITING_OFFSET = 56;
     private static final int BACKLOG_OFFSET = 60;
-    private static final int ATTRIBUTES_OFFSET = 72;
+    static final int ATTRIBUTES_OFFSET = 72;
     private static final int IPV6_ONLY = 11;
 
     /**
@@ -123,10 +124,32 @@ public final class NamespaceProbe implements AutoCloseable {
         return sockets;
     }
 
+    /** Lists the connections to some ports, up to a limit. The kernel walks all connections of the host for it. */
+    public synchronized List<ServerConnection> connections(Set<Integer> ports, int limit) throws IOException {
+        requireOpen();
+        List<ServerConnection> connections = new ArrayList<>();
+        for (int family : new int[] {LinuxSockets.AF_INET, LinuxSockets.AF_INET6}) {
+            diagnostics.exchange(
+                    request(family, TCP, ServerConnection.STATES, 1 << (ServerConnection.TCP_INFO - 1)),
+                    BY_FAMILY,
+                    each -> {
+                        if (connections.size() < limit
+                                && ports.contains(localAddress(each).getPort())) {
+                            ServerConnection.parse(each).ifPresent(connections::add);
+                        }
+                    });
+        }
+        return connections;
+    }
+
     /** Returns an inet_diag_req_v2. */
     static NetlinkMessage request(int family, int protocol, int states) {
+        return request(family, protocol, states, 0);
+    }
+
+    private static NetlinkMessage request(int family, int protocol, int states, int extensions) {
         return new NetlinkMessage(BY_FAMILY, Netlink.REQUEST | Netlink.DUMP)
-                .bytes(family, protocol, 0, 0)
+                .bytes(family, protocol, extensions, 0)
                 .number(states)
                 .bytes(new int[SOCKET_ID_BYTES]);
     }

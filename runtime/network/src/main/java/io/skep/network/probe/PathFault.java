@@ -77,8 +77,20 @@ record PathFault(NodeCondition condition, boolean certain) {
             return fault(
                     node,
                     "the routing mesh forwards no traffic from this node to " + node,
-                    "run skep net check on " + node + ", and allow forwarding there; with ufw, firewalld or nftables:",
+                    "unless a node reports a routing rule or route as the cause, run skep net check on " + node
+                            + ", and allow forwarding there; with ufw, firewalld or nftables:",
                     FirewallAdvice.allowForwarding(KernelServiceNetwork.LINKS),
+                    certain);
+        }
+        if (replies.droppedBytes() > 0) {
+            return fault(
+                    node,
+                    "the path between this node and " + node + " drops large packets: small ones pass, but overlay"
+                            + " packets of " + replies.droppedBytes() + " bytes do not, so large transfers hang",
+                    "raise the MTU of the switch or tunnel between them; or set the MTU of the path on the"
+                            + " interfaces of all nodes, and reboot them. To test an MTU of 1500:",
+                    List.of("ping -c 3 -M do -s " + (peer.address().getAddress().length == 4 ? 1472 : 1452) + " "
+                            + node),
                     certain);
         }
         InetAddress vtep = peer.member() == null ? null : peer.member().windowsVtep();

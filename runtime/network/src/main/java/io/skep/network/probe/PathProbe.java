@@ -3,6 +3,8 @@ package io.skep.network.probe;
 import io.skep.gossip.GossipNode;
 import io.skep.gossip.GossipPing;
 import io.skep.network.kernel.IcmpPinger;
+import io.skep.network.kernel.Netlink;
+import io.skep.network.kernel.NetworkInventory;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -34,6 +36,10 @@ final class PathProbe {
     private static final int ATTEMPTS = 4;
 
     private static final int ATTEMPT_MILLIS = 600;
+
+    /** Docker Engines use this in overlay networks, also on a link with jumbo frames. */
+    private static final int DOCKER_MTU = 1450;
+
     private static final Future<Reply> SKIPPED = CompletableFuture.completedFuture(Reply.SKIPPED);
 
     /** The outcome of one probe. */
@@ -68,8 +74,10 @@ final class PathProbe {
      * @param host ICMP echo to its address
      * @param overlay ICMP echo through VXLAN, in the ingress network
      * @param mesh ICMP echo through the tunnel of the routing mesh, which the node forwards like a client's packet
+     * @param droppedBytes the size of the full packets that the ingress network loses while small ones pass, or 0
      */
-    record Replies(Reply host, Reply manager, Reply gossipTcp, Reply gossipUdp, Reply overlay, Reply mesh) {}
+    record Replies(
+            Reply host, Reply manager, Reply gossipTcp, Reply gossipUdp, Reply overlay, Reply mesh, int droppedBytes) {}
 
     private final NetworkNamespace host;
 
@@ -103,13 +111,17 @@ final class PathProbe {
             Future<Reply> meshReply =
                     mesh == null || balancer == null ? SKIPPED : pings.submit(() -> ping(host, List.of(mesh)));
             try {
+                int droppedBytes = member != null && balancer != null && overlay.get() == Reply.ANSWERED
+                        ? pings.submit(() -> droppedBytes(balancer, member)).get()
+                        : 0;
                 return new Replies(
                         hostReply.get(),
                         manager.get(),
                         gossipTcp.get(),
                         gossipUdp.get(),
                         overlay.get(),
-                        meshReply.get());
+                        meshReply.get(),
+                        droppedBytes);
             } finally {
                 pings.shutdownNow();
                 sockets.shutdownNow();
@@ -130,14 +142,40 @@ final class PathProbe {
         return answered.contains(member) ? reply : Reply.SKIPPED;
     }
 
+    /** Returns the MTU of the ingress network if packets of that size are lost, or 0. */
+    private static int droppedBytes(NetworkNamespace balancer, ProbeTargets.Member member)
+            throws IOException, InterruptedException {
+        if (member.windowsVtep() != null) {
+            return 0;
+        }
+        NetworkInventory inventory = NetworkInventory.of(balancer);
+        int mtu = inventory.links().stream()
+                .filter(link -> inventory.addresses().getOrDefault(link.index(), List.of()).stream()
+                        .anyMatch(own -> own.contains(member.ingress().getFirst())))
+                .mapToInt(Netlink.Link::mtu)
+                .min()
+                .orElse(0);
+        int bytes = member.mesh() == null ? Math.min(mtu, DOCKER_MTU) : mtu;
+        // The small ping is repeated, because the node may just have gone down.
+        return ping(balancer, member.ingress(), bytes) == Reply.NONE
+                        && ping(balancer, member.ingress()) == Reply.ANSWERED
+                ? bytes
+                : 0;
+    }
+
     private static Reply ping(NetworkNamespace from, List<InetAddress> anyOf) throws IOException, InterruptedException {
+        return ping(from, anyOf, 0);
+    }
+
+    private static Reply ping(NetworkNamespace from, List<InetAddress> anyOf, int packetBytes)
+            throws IOException, InterruptedException {
         if (anyOf.isEmpty()) {
             return Reply.SKIPPED;
         }
         try (IcmpPinger pinger = new IcmpPinger(from)) {
             for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
                 for (InetAddress address : anyOf) {
-                    pinger.ping(address);
+                    pinger.ping(address, packetBytes);
                 }
                 if (!pinger.awaitReplies(ATTEMPT_MILLIS).isEmpty()) {
                     return Reply.ANSWERED;

@@ -82,9 +82,9 @@ final class RoutingMesh {
     private static final int HOSTS = 252;
 
     /** The high bits of all firewall marks of the mesh. The remaining bits identify the host. */
-    private static final int MARK = 0x50000000;
+    static final int MARK = 0x50000000;
 
-    private static final int MARK_MASK = 0xf0000000;
+    static final int MARK_MASK = 0xf0000000;
 
     /** Marks packets for the detour of {@link IngressGateway}. No host has it: its address would be x.0.0.0. */
     static final int HAIRPIN_MARK = MARK;
@@ -98,7 +98,7 @@ final class RoutingMesh {
     private static final int ZONE_MAX = 0xffff;
 
     /** The priority of the policy routing rules that send replies back to the host that forwarded the connection. */
-    private static final int RULE_PRIORITY = 5170;
+    static final int RULE_PRIORITY = 5170;
 
     private record PublishedService(String name, Map<List<Port>, List<Task>> tasks) {}
 
@@ -268,6 +268,7 @@ final class RoutingMesh {
                 for (int mark : state.tunnel.marks(RULE_PRIORITY)) {
                     state.tunnel.deleteMarkedRoute(mark, RULE_PRIORITY);
                 }
+                ReturnRuleGuard.remove(host);
                 state.tunnel.delete();
                 if (state.stock != null) {
                     state.stock.disconnect();
@@ -506,6 +507,7 @@ final class RoutingMesh {
                 differences.reconcile("ingress gateway", () -> stock.compare(comparison), stock::connect);
             }
             differences.reconcile("routing mesh", () -> compare(comparison, state), () -> rebuild(state));
+            ReturnRuleGuard.reconcile(differences, host, state.ingress.bridge());
         } finally {
             kernel.unlock();
         }

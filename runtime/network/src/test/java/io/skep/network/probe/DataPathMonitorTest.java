@@ -70,7 +70,7 @@ final class DataPathMonitorTest {
                 sysctl -w net.ipv4.ip_forward=1
                 ip link add overlay netns %s type vxlan id 4096 remote 192.0.2.%d dstport 4789
                 """.formatted(number, balancer.path(), 3 - number));
-        sh(balancer, "ip address add 10.0.0.%d/24 dev overlay; ip link set overlay up".formatted(number));
+        sh(balancer, "ip address add 10.0.0.%d/24 dev overlay; ip link set overlay mtu 1450 up".formatted(number));
         ServiceNetwork mesh = new KernelServiceNetwork(host, new PortReservations(host), conditions);
         open.add(mesh);
         InetAddress other = InetAddress.ofLiteral("192.0.2." + (3 - number));
@@ -134,6 +134,37 @@ final class DataPathMonitorTest {
     }
 
     @Test
+    void aPathThatDropsLargePacketsInEitherDirectionIsAFault() throws Exception {
+        NetworkNamespace a = namespace("a");
+        NetworkNamespace b = namespace("b");
+        sh(a, "ip link add eth0 type veth peer name eth0 netns " + b.path());
+        ProbeTargets swarm = new ProbeTargets(KEYS, 4789, join(a, 1), List.of(MEMBER));
+        var _ = join(b, 2);
+        Gossip gossip =
+                b.run(() -> new GossipNode("b", new InetSocketAddress(GossipNode.PORT), PEER, new NoOpListener()));
+        open.add(gossip);
+        gossip.setKeys(KEYS);
+        DataPathMonitor monitor = new DataPathMonitor(a, () -> Optional.of(swarm), conditions);
+        for (NetworkNamespace receiver : List.of(a, b)) {
+            sh(receiver, """
+                    nft add table ip path
+                    nft 'add chain ip path in { type filter hook prerouting priority -500; }'
+                    nft add rule ip path in ip length 1500 drop
+                    """);
+            assertThat(monitor.check())
+                    .singleElement()
+                    .extracting(NodeCondition::message)
+                    .asString()
+                    .contains("192.0.2.2 drops large packets", "1450 bytes");
+            sh(receiver, "nft delete table ip path");
+            assertThat(monitor.check()).isEmpty();
+        }
+        sh(a, "ip link set eth0 mtu 1400");
+        sh(b, "ip link set eth0 mtu 1400");
+        assertThat(monitor.check()).as("an MTU that the kernel knows").isEmpty();
+    }
+
+    @Test
     void theIngressAddressOfWindowsCountsOnlyOnceItHasAnswered() throws Exception {
         NetworkNamespace a = namespace("a");
         NetworkNamespace b = namespace("b");
@@ -157,7 +188,7 @@ final class DataPathMonitorTest {
         ProbeTargets.Member windows =
                 new ProbeTargets.Member(PEER, List.of(), null, InetAddress.ofLiteral("198.51.100.2"));
         Replies replies = new Replies(
-                Reply.ANSWERED, Reply.SKIPPED, Reply.ANSWERED, Reply.ANSWERED, Reply.SKIPPED, Reply.SKIPPED);
+                Reply.ANSWERED, Reply.SKIPPED, Reply.ANSWERED, Reply.ANSWERED, Reply.SKIPPED, Reply.SKIPPED, 0);
 
         assertThat(PathFault.of(new PathProbe.Peer(PEER, windows, 0), replies, 4789)
                         .orElseThrow()
@@ -169,7 +200,7 @@ final class DataPathMonitorTest {
     private static Optional<PathFault> fault(boolean member, Reply host, Reply tcp, Reply udp, Reply tunnels) {
         return PathFault.of(
                 new PathProbe.Peer(PEER, member ? MEMBER : null, 0),
-                new Replies(host, Reply.SKIPPED, tcp, udp, tunnels, Reply.SKIPPED),
+                new Replies(host, Reply.SKIPPED, tcp, udp, tunnels, Reply.SKIPPED, 0),
                 4789);
     }
 

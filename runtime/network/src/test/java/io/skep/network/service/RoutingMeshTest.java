@@ -725,6 +725,32 @@ final class RoutingMeshTest {
     }
 
     @Test
+    void repliesSkipTheRulesOfAVpn() throws IOException {
+        addBalancer();
+        a.publish("s1", "web", Map.of(PORTS, List.of(here(1, true))));
+        b.publish("s1", "web", Map.of(PORTS, List.of(at(1, true))));
+        String before = machines.run("a", "ip rule");
+        machines.bridge("a", "wg0", "10.64.0.2/32");
+        machines.run("a", "ip route add default dev wg0 table 51820");
+        machines.run("a", "sysctl -w net.ipv4.conf.all.src_valid_mark=1");
+        List<String> rules = List.of("not fwmark 51820 table 51820", "table main suppress_prefixlength 0");
+        for (String rule : rules) {
+            machines.run("a", "ip rule add " + rule);
+            assertThat(repair()).as(rule).hasSize(1).allMatch(repair -> repair.failure() == null);
+        }
+        assertThat(machines.request("client", "10.0.0.2", 8080)).isEqualTo("task-a 10.0.0.100");
+        udp("client", "10.0.0.2", "task-a 10.0.0.100");
+        assertThat(machines.request("task-a", "10.0.0.1", 8080)).startsWith("task-a ");
+        assertThat(differences()).isEmpty();
+
+        for (String rule : rules) {
+            machines.run("a", "ip rule delete " + rule);
+        }
+        assertThat(repair()).hasSize(1);
+        assertThat(machines.run("a", "ip rule")).isEqualTo(before);
+    }
+
+    @Test
     void rulesOfAnOlderVersionAreMarkedForNetworkd() throws IOException {
         a.close();
         machines.run("a", "ip rule delete pref 5170");

@@ -1,5 +1,6 @@
 package io.skep.proxy;
 
+import java.util.Optional;
 import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
 import io.skep.wire.ProxyConfig;
@@ -55,6 +56,11 @@ final class DeviceAddresses {
                 route.addAddresses(Subnet.text(address));
             }
         }
+    }
+
+    /** Returns the last address of a name. Any thread may call it. */
+    Optional<String> addressOf(String name) {
+        return Optional.ofNullable(known.get(name)).map(Subnet::text);
     }
 
     private static boolean isProxy(ProxySettings settings, InetAddress address, int port) throws IOException {

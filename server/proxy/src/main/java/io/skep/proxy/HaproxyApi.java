@@ -26,7 +26,7 @@ final class HaproxyApi {
     private static final int TIMEOUT_SECONDS = 20;
     private static final Pattern MAP_FILE = Pattern.compile("(?m)^-?[0-9]+ \\(([^)]+)\\)");
     private static final Pattern STREAM = Pattern.compile("(?m)^(0x[0-9a-f]+): \\[[^]]*] id=([0-9]+) ");
-    private static final Pattern TABLE_VALUE = Pattern.compile(" (\\w+)=(-?[0-9]{1,10})");
+
 
     /** HAProxy has responded with an error. */
     static final class RejectedException extends IOException {
@@ -153,23 +153,6 @@ final class HaproxyApi {
             expectSilence("add map " + version + " <<\n" + batch);
         }
         expectSilence("commit map " + version);
-    }
-
-    /** Returns the values of each entry in a stick table with integer keys. */
-    Map<Integer, Map<String, Integer>> table(String table) throws IOException {
-        Map<Integer, Map<String, Integer>> entries = new HashMap<>();
-        for (String line : expect("show table " + table, "# table: ").lines().toList()) {
-            Map<String, Integer> values = new HashMap<>();
-            TABLE_VALUE
-                    .matcher(line)
-                    .results()
-                    .forEach(value -> values.put(value.group(1), (int) Long.parseLong(value.group(2))));
-            Integer key = values.get("key");
-            if (key != null) {
-                entries.put(key, values);
-            }
-        }
-        return entries;
     }
 
     /** Returns the lines of a stick table. */

@@ -1,5 +1,6 @@
 package io.skep.proxy;
 
+import io.skep.wire.ProbePlan;
 import io.skep.certs.PrivateFiles;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
@@ -118,7 +119,7 @@ public final class NodeProxy implements AutoCloseable {
         this.watchdog = new HaproxyWatchdog(directory, process);
         this.tlsCheck = new BackendTlsCheck(directory);
         this.deviceCheck = new DeviceCheck(directory, conditions);
-        this.monitor = new BackendMonitor(directory, targets);
+        this.monitor = new BackendMonitor(directory, targets, devices::addressOf, new OwnFirewall()::blocks);
     }
 
     /** Continues with the configuration of the previous daemon, if any. Must precede any update. */
@@ -149,7 +150,12 @@ public final class NodeProxy implements AutoCloseable {
         return serving;
     }
 
-    /** Returns the services whose requests fail here, and have for a while. */
+    /** Sets what this node probes, which may include published ports while the proxy is off. */
+    public void probe(ProbePlan plan) {
+        monitor.follow(plan);
+    }
+
+    /** Returns this node's probes that have been failing for a while. */
     public List<BackendFailure> backendFailures() {
         return monitor.failures();
     }
@@ -224,8 +230,9 @@ public final class NodeProxy implements AutoCloseable {
         }
     }
 
-    /** Stops HAProxy in the background, and deletes its files. */
+    /** Stops HAProxy in the background, deletes its files, and ends the probes. */
     public void turnOff() {
+        probe(ProbePlan.getDefaultInstance());
         update(OFF);
     }
 
@@ -251,7 +258,6 @@ public final class NodeProxy implements AutoCloseable {
     }
 
     private void supervise() {
-        Thread sampler = Thread.ofVirtual().name("proxy-backends").start(monitor::run);
         try {
             while (true) {
                 wakes.clear();
@@ -267,7 +273,6 @@ public final class NodeProxy implements AutoCloseable {
         } catch (InterruptedException _) {
             LOG.debug("proxy: supervisor stopped");
         } finally {
-            sampler.interrupt();
             haproxy.logins().releaseAll();
         }
     }
@@ -338,6 +343,7 @@ public final class NodeProxy implements AutoCloseable {
     }
 
     private void remove() throws IOException, InterruptedException {
+        monitor.watch(OFF, Map.of());
         process.stop();
         deviceCheck.stop();
         stored = OFF;
@@ -356,8 +362,7 @@ public final class NodeProxy implements AutoCloseable {
         store(config);
         Map<String, ProxyBackend> inMesh = RouteBackends.without(backends, routes, ProxyRoute::getDirect);
         mesh.accept(inMesh);
-        Map<String, ProxyBackend> watched = RouteBackends.without(inMesh, routes, ProxyRoute::getMaintenance);
-        monitor.watch(watched, config.getSettings().getHttpsPort());
+        monitor.watch(config, inMesh);
         Optional<String> binary = SearchPath.find(program);
         if (binary.isEmpty()) {
             // A running process would keep serving routes that are gone.
@@ -417,6 +422,7 @@ public final class NodeProxy implements AutoCloseable {
     /** Stops supervising. HAProxy keeps running, unless it has been turned off. */
     @Override
     public void close() {
+        monitor.close();
         Thread running;
         synchronized (this) {
             closed = true;

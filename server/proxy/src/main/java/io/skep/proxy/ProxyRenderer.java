@@ -41,6 +41,7 @@ final class ProxyRenderer {
         CertificateRenderer.addTo(draft, config);
         RouteCounters.addTo(draft);
         TunnelRenderer.addTo(draft, config);
+        ProbeRenderer.addTo(draft, config);
         LoginRenderer.addTo(draft, config);
         RequestRing.addTo(draft, config);
         BackendRenderer.addTo(draft, config, backends, host);
@@ -57,7 +58,6 @@ final class ProxyRenderer {
                         .replace("@ROUTES@", RouteMap.FILE)
                         .replace("@BACKEND_RANGE@", ProxyBackend.RANGE.toString())
                         .replace("@BLOCK_SIZE@", Integer.toString(ProxyBackend.BLOCK_SIZE))
-                        .replace("@BLOCKS@", Integer.toString(ProxyBackend.BLOCKS))
                         .replace("@SLOTS@", Integer.toString(ProxyBackend.SLOTS))
                         .replace("@DASHBOARD@", servers),
                 config.getCertificatesList().stream()
@@ -84,7 +84,7 @@ final class ProxyRenderer {
         return ports;
     }
 
-    /** Returns the number that stands for a backend in HAProxy's map and stick tables. */
+    /** Returns the number that stands for a backend in HAProxy's maps. */
     static int key(ProxyBackend backend) {
         return ByteBuffer.wrap(backend.address().getAddress()).getInt();
     }

@@ -1,185 +1,213 @@
 package io.skep.proxy;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.skep.certs.swarm.RootCertificateAuthority;
-import io.skep.linux.SearchPath;
-import io.skep.network.service.ProxyBackend;
-import io.skep.network.service.ProxyTargets;
-import io.skep.wire.ProxyConfig;
-import io.skep.wire.ProxyRoute;
-import io.skep.wire.ProxySettings;
-import io.skep.wire.ServedCertificate;
-import java.io.BufferedReader;
+import org.junit.jupiter.api.AfterEach;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.time.Duration;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
+import java.nio.file.Path;
+import io.skep.wire.ProbePlan;
+import io.skep.wire.ProxyRoute;
 import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import static io.skep.proxy.ProbeLab.HANG;
+import static io.skep.proxy.ProbeLab.OK;
+import static io.skep.proxy.ProbeLab.response;
 
-/**
- * Samples real HAProxy in virtual time. Without a routing mesh, its backends are one server on the loopback, which
- * responds as each request's name says.
- */
+/** Probes through real HAProxy, in virtual time. */
 @Timeout(120)
 @Tag("privileged")
 class BackendMonitorTest {
-    private static final String PROGRAM = System.getProperty("skep.haproxy", "haproxy");
-    private static final Map<String, String> RESPONSES = Map.of(
-            "good", response("200 OK", "hello"),
-            "buggy", response("500 Internal Server Error", "bug"),
-            "picky", response("400 Bad Request", "missing parameter"),
-            "starting", response("503 Service Unavailable", "starting"),
-            "nginx", response("400 Bad Request", "<center>The plain HTTP request was sent to HTTPS port</center>"),
-            "go", "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n",
-            "alert", "\u0015\u0003\u0003\u0000\u0002\u0002P",
-            "closing", "",
-            "hung", "");
+    private static final String BUG = response("500 Internal Server Error", "bug");
 
-    private final ServerSocket application = new ServerSocket(0);
-    private final Map<String, ProxyBackend> backends = new TreeMap<>();
-    private final Map<ProxyBackend, ProxyTargets> targets = new HashMap<>();
-    private final Path directory;
-    private final int https;
-    private final BackendMonitor monitor;
+    private final ProbeLab lab;
+    private final AtomicInteger reports = new AtomicInteger();
+    private ProbePlan plan = ProbeLab.ALONE;
+    private long now;
 
-    BackendMonitorTest(@TempDir Path root) throws Exception {
-        directory = root.resolve("proxy");
-        ProxyConfig.Builder config = ProxyConfig.newBuilder();
-        try (ServerSocket one = new ServerSocket(0);
-                ServerSocket other = new ServerSocket(0)) {
-            https = other.getLocalPort();
-            config.setSettings(
-                    ProxySettings.newBuilder().setHttpPort(one.getLocalPort()).setHttpsPort(https));
-        }
-        RootCertificateAuthority any = RootCertificateAuthority.create(Instant.now());
-        ServedCertificate.Builder certificate = config.addCertificatesBuilder()
-                .setChainPem(any.certificatePem().toStringUtf8())
-                .setKeyPem(any.keyPem().toStringUtf8());
-        for (String name : RESPONSES.keySet()) {
-            ProxyBackend backend = new ProxyBackend(backends.size(), 80);
-            backends.put(name, backend);
-            targets.put(backend, new ProxyTargets(Set.of(name), false, 1));
-            certificate.addNames(name + ".home");
-            config.addRoutes(ProxyRoute.newBuilder().setHost(name + ".home").setServiceId(name));
-        }
-        HaproxySetup setup = ProxyRenderer.render(config.build(), backends, ProxyHost.read(List.of()));
-        Map<String, String> files = new HashMap<>(setup.files());
-        files.computeIfPresent(
-                HaproxySetup.CONFIGURATION,
-                (_, text) -> text.replace("mesh 0.0.0.0:" + https, "mesh 0.0.0.0:" + application.getLocalPort()));
-        assertThat(new Haproxy(directory, new HaproxyProcess(directory))
-                        .apply(
-                                SearchPath.find(PROGRAM).orElseThrow(),
-                                new HaproxySetup(files, setup.maps(), setup.certificates())))
-                .isEmpty();
-        Thread.ofVirtual().start(this::accept);
-        monitor = new BackendMonitor(directory, () -> targets);
-        monitor.watch(backends, application.getLocalPort());
+    BackendMonitorTest(@TempDir Path root) throws IOException {
+        lab = new ProbeLab(root);
+        lab.monitor.setListener(reports::incrementAndGet);
     }
 
     @AfterEach
     void stop() throws Exception {
-        new HaproxyProcess(directory).stop();
-        application.close();
+        lab.stop();
     }
 
-    private static String response(String status, String body) {
-        return "HTTP/1.1 " + status + "\r\nConnection: close\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
-    }
-
-    private void accept() {
-        try {
-            while (true) {
-                Socket socket = application.accept();
-                Thread.ofVirtual().start(() -> respond(socket));
-            }
-        } catch (IOException _) {
-            // The test has ended.
+    private List<String> after(int seconds) throws InterruptedException {
+        for (long end = now + seconds; now < end; now += BackendMonitor.STEP_SECONDS) {
+            lab.monitor.step(plan, now);
+            lab.monitor.settle();
         }
-    }
-
-    private static void respond(Socket socket) {
-        try (socket) {
-            BufferedReader in =
-                    new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1));
-            String name = "";
-            for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
-                name = line.startsWith("host: ") ? line.replaceAll("host: |\\.home", "") : name;
-            }
-            if (name.equals("hung")) {
-                var _ = in.read();
-            }
-            socket.getOutputStream().write(RESPONSES.getOrDefault(name, "").getBytes(StandardCharsets.ISO_8859_1));
-        } catch (IOException _) {
-            // A probe, or a client that has given up.
-        }
-    }
-
-    private void request(Set<String> names) throws IOException {
-        for (String name : names) {
-            List<String> command =
-                    new ArrayList<>(List.of("curl", "-sk", "--noproxy", "*", "https://" + name + ".home"));
-            command.addAll(List.of("-m", name.equals("hung") ? "1" : "30", "--connect-to", "::127.0.0.1:" + https));
-            try (InputStream out = new ProcessBuilder(command).start().getInputStream()) {
-                var _ = out.readAllBytes();
-            }
-        }
-    }
-
-    private Map<String, String> failuresAt(int seconds) throws IOException {
-        monitor.sample(Instant.ofEpochSecond(seconds));
-        return monitor.failures().stream()
-                .collect(
-                        Collectors.toMap(each -> each.getServiceId(), each -> each.getKind() + " " + each.getStatus()));
+        return lab.monitor.failures().stream()
+                .map(each -> (each.getServiceId() + " " + each.getSource() + " " + each.getKind() + " " + each.getDoubt()).strip())
+                .toList();
     }
 
     @Test
-    void classifiesWhatTheBackendsRespond() throws IOException {
-        assertThat(failuresAt(0)).isEmpty();
-        for (int seconds = 10; seconds <= 40; seconds += 10) {
-            request(RESPONSES.keySet());
-            var _ = failuresAt(seconds);
+    void anySaneResponsePasses() throws Exception {
+        for (int status : List.of(200, 302, 400, 401, 404, 426, 501)) {
+            lab.route("s" + status, response(status + " Any", "text"));
         }
-        assertThat(failuresAt(45))
-                .isEqualTo(Map.of(
-                        "buggy", "ERROR_STATUS 500",
-                        "starting", "ERROR_STATUS 503",
-                        "nginx", "TLS 400",
-                        "go", "TLS 400",
-                        "alert", "INVALID_RESPONSE 0",
-                        "closing", "INVALID_RESPONSE 0",
-                        "hung", "NO_RESPONSE 0"));
-        assertThat(failuresAt(100)).containsOnlyKeys("nginx", "go", "alert", "closing");
+        lab.route("large", response("200 OK", "x".repeat(200_000)));
+        lab.route("hints", "HTTP/1.1 103 Early Hints\r\n\r\n" + OK);
+        lab.route("old", "HTTP/1.0 200 OK\r\nContent-Type: text/html\r\n\r\npage");
+        lab.route("stream", "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n" + HANG);
+        lab.route("sticky", OK).getOptionsBuilder().setSticky(true);
+        lab.start();
+        assertThat(after(60)).isEmpty();
+        assertThat(reports).hasValue(0);
+        assertThat(lab.requests).hasSize(3 * lab.config.getRoutesCount());
+
+        HaproxyApi api = new HaproxyApi(lab.directory.resolve(HaproxyProcess.SOCKET));
+        assertThat(api.tableText("routes") + api.tableText("requests")).doesNotContain("key=");
     }
 
     @Test
-    void confirmsARefusalWithProbes() throws IOException {
-        int port = application.getLocalPort();
-        application.close();
-        assertThat(failuresAt(0)).isEmpty();
-        request(Set.of("good"));
-        var _ = failuresAt(5);
-        var _ = failuresAt(10);
-        assertThat(failuresAt(30)).isEqualTo(Map.of("good", "REFUSED 0"));
+    void classifiesFailuresWithoutAnyClient() throws Exception {
+        lab.route("alert", "\u0015\u0003\u0003\u0000\u0002\u0002P");
+        lab.route("buggy", BUG);
+        lab.route("chosen", BUG).getProbeBuilder().setChosen(true);
+        lab.route("closing", "");
+        lab.route("go", "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n");
+        lab.route("nginx", response("400 Bad Request", "The plain HTTP request was sent to HTTPS port"));
+        lab.route("refusing", "").setAddresses(0, "127.0.0.2");
+        lab.route("starting", response("503 Service Unavailable", "starting"));
+        lab.start();
+        assertThat(after(30)).isEmpty();
+        assertThat(after(5)).containsExactly(
+                "alert ROUTE INVALID_RESPONSE NEVER_PASSED", "buggy ROUTE ERROR_STATUS NEVER_PASSED", "chosen ROUTE ERROR_STATUS NONE",
+                "closing ROUTE INVALID_RESPONSE NEVER_PASSED", "go ROUTE TLS NONE", "nginx ROUTE TLS NONE",
+                "refusing ROUTE REFUSED NONE", "starting ROUTE ERROR_STATUS NONE");
+        reports.set(0);
+        assertThat(after(60)).hasSize(8);
+        assertThat(reports).hasValue(0);
+        lab.responses.replaceAll((_, _) -> OK);
+        assertThat(after(10)).containsExactly("refusing ROUTE REFUSED NONE");
+    }
 
-        try (ServerSocket _ = new ServerSocket(port)) {
-            assertThat(failuresAt(35)).isEmpty();
+    @Test
+    void findsAHangAndAStalledBody() throws Exception {
+        lab.route("hung", HANG);
+        lab.route("stalled", "HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\nstart" + HANG);
+        lab.start(Duration.ofMillis(300));
+        assertThat(after(15)).containsExactly("hung ROUTE NO_RESPONSE NEVER_PASSED", "stalled ROUTE NO_RESPONSE NEVER_PASSED");
+    }
+
+    @Test
+    void reachesAnAppBehindALoginAndOpensNothing() throws Exception {
+        ProxyRoute.Builder route = lab.route("app", OK).setLanOnly(true);
+        route.getOptionsBuilder().getLoginBuilder().addUsers("carla");
+        route.getProbeBuilder().setPath("/health?full=1");
+        lab.start();
+        String header = "Skep-Probe: " + ProbeLab.KEY + "|always|app.lab.home/";
+        assertThat(lab.curl("app", "/", "-H", "Skep-Probe: wrong|always|app.lab.home/")).startsWith("HTTP/1.1 403");
+        assertThat(lab.curl("app", "/", "-H", "Skep-Probe: |always|app.lab.home/")).startsWith("HTTP/1.1 403");
+        assertThat(lab.curl("app", "/", "-H", header, "-XDELETE")).startsWith("HTTP/1.1 400");
+        assertThat(lab.curl("app", "/", "-H", header, "-XGET", "-dbody")).startsWith("HTTP/1.1 400");
+        assertThat(lab.curl("app", "/", "-H", header + "admin/")).startsWith("HTTP/1.1 204");
+        assertThat(lab.curl("app", "/", "-H", header.replace("app.lab.home/", ""))).startsWith("HTTP/1.1 204");
+        assertThat(lab.requests).isEmpty();
+
+        assertThat(lab.curl("app", "/admin?delete", "-H", header, "-H", "Remote-User: carla", "-bsession=1"))
+                .contains("skep-probe: 200").doesNotContain("private");
+        assertThat(lab.requests.remove().lines()).containsExactlyInAnyOrder(
+                "GET /health?full=1 HTTP/1.1", "host: app.lab.home", "user-agent: Skep-Probe", "accept: */*",
+                "x-forwarded-for: 127.0.0.1", "x-real-ip: 127.0.0.1", "x-forwarded-host: app.lab.home", "x-forwarded-proto: https", "connection: close");
+        assertThat(after(5)).isEmpty();
+        lab.responses.put("app", BUG);
+        assertThat(after(50)).containsExactly("app ROUTE ERROR_STATUS NONE");
+    }
+
+    @Test
+    void goodResponsesSkipProbesAndErrorsStartThem() throws Exception {
+        lab.route("busy", OK);
+        lab.route("odd", BUG);
+        lab.route("picky", OK);
+        lab.responses.putAll(Map.of("picky/broken", BUG, "odd/api", OK));
+        lab.start();
+        assertThat(after(5)).isEmpty();
+        lab.requests.clear();
+        for (int i = 0; i < 4; i++) {
+            assertThat(lab.curl("busy", "/page") + lab.curl("odd", "/api")).doesNotContain("bug");
+            assertThat(lab.curl("picky", "/broken")).endsWith("bug");
+            var _ = after(10);
         }
+        assertThat(after(0)).containsExactly("odd ROUTE ERROR_STATUS CLIENTS_SERVED", "picky CLIENTS UNKNOWN NONE");
+        assertThat(lab.requests).filteredOn(head -> head.contains("Skep-Probe"))
+                .noneMatch(head -> head.contains("busy")).anyMatch(head -> head.contains("picky"));
+        assertThat(after(75)).containsExactly("odd ROUTE ERROR_STATUS CLIENTS_SERVED");
+    }
+
+    @Test
+    void aProxyThatIsNotCoveredIsProbedAfterAClientsError() throws Exception {
+        ProbePlan.Proxy uncovered = ProbeLab.SELF.toBuilder().setCovered(false).build();
+        plan = ProbePlan.newBuilder().setSelf(uncovered).setPeer(uncovered).build();
+        lab.route("app", response("502 Bad Gateway", "down"));
+        lab.start();
+        assertThat(after(60)).isEmpty();
+        assertThat(lab.curl("app", "/")).endsWith("down");
+        assertThat(after(35)).containsExactly("app ROUTE ERROR_STATUS NONE");
+    }
+
+    @Test
+    void oneBadTaskOfTwoIsIntermittent() throws Exception {
+        lab.route("app", OK);
+        lab.start();
+        for (int i = 0; i < 20; i++) {
+            lab.responses.put("app", i % 2 == 0 ? BUG : OK);
+            var _ = after(5);
+        }
+        assertThat(after(0)).containsExactly("app ROUTE ERROR_STATUS INTERMITTENT");
+        assertThat(reports).hasValue(1);
+        assertThat(after(50)).isEmpty();
+    }
+
+    @Test
+    void aDeviceGetsOnlyAConnection() throws Exception {
+        lab.route("nas", OK).setServiceId("").setUrl("http://127.0.0.1").getProbeBuilder().clearPath();
+        lab.start();
+        assertThat(after(5)).isEmpty();
+        assertThat(lab.requests.take()).isEmpty();
+        lab.application.close();
+        assertThat(after(70)).containsExactly("ROUTE REFUSED NONE");
+    }
+
+    @Test
+    void anUnreachablePeerIsReportedAndHidesNothing() throws Exception {
+        // HAProxy rejects connections to the backends' range.
+        plan = plan.toBuilder().setPeer(ProbeLab.proxy("elm", "127.128.0.1")).build();
+        lab.route("app", response("502 Bad Gateway", "down"));
+        lab.start();
+        var _ = after(75);
+        assertThat(lab.monitor.failures()).extracting(each -> each.getSource() + " " + each.getViaNodeId()).containsOnly("LISTENER elm", "ROUTE oak");
+    }
+
+    @Test
+    void aProxyWithoutCertificatesIsProbedToo() throws Exception {
+        lab.config.clearCertificates();
+        lab.route("app", response("502 Bad Gateway", "down"));
+        lab.start();
+        assertThat(after(35)).containsExactly("app ROUTE ERROR_STATUS NONE");
+    }
+
+    @Test
+    void aDeclaredPortThatDeniesIsRarelyRequested() throws Exception {
+        ProbePlan.Builder withPort = plan.toBuilder();
+        withPort.addPortsBuilder().setServiceId("app").setAddress("127.0.0.1").setPort(lab.application.getLocalPort()).getProbeBuilder().setPath("/");
+        plan = withPort.build();
+        lab.responses.put("/", OK);
+        assertThat(after(5)).isEmpty();
+        lab.responses.put("/", BUG);
+        assertThat(after(50)).containsExactly("app PORT ERROR_STATUS NONE");
+        lab.responses.put("/", response("401 Unauthorized", ""));
+        lab.requests.clear();
+        assertThat(after(660)).isEmpty();
+        assertThat(lab.requests).filteredOn(head -> !head.isEmpty()).hasSize(1);
     }
 }

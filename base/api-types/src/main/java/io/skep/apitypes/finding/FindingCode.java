@@ -268,8 +268,16 @@ public enum FindingCode {
     PROXY_BACKEND_EXPECTS_TLS(Category.PROXY),
     /** A task fails the proxy's TLS handshake, or does not respond. */
     PROXY_BACKEND_HANDSHAKE_FAILED(Category.PROXY),
-    /** A task responds to all of the proxy's requests with an error. */
+    /** A task responds to the proxy's requests with an error. */
     PROXY_BACKEND_ERROR_STATUS(Category.PROXY),
+    /** A device behind the proxy fails its probe. */
+    PROXY_DEVICE_UNREACHABLE(Category.PROXY),
+    /** A port of a node's proxy cannot be reached, as behind a firewall. */
+    PROXY_UNREACHABLE(Category.PROXY),
+    /** A route passes its probe, but its clients get only errors. */
+    PROXY_CLIENT_ERRORS(Category.PROXY),
+    /** The probe of a published port fails, or that of a route through one node. */
+    PROBE_FAILED(Category.PROXY),
 
     /** The API's server or CA certificate expires soon, or has expired. */
     API_CERTIFICATE_EXPIRY(Category.CERTIFICATE),

@@ -19,6 +19,7 @@ public final class ProxySyntax {
     private static final Pattern REDIRECT =
             Pattern.compile("(https?://[a-zA-Z0-9.-]+(:[0-9]{1,5})?(?=/|$)|(?=/(?!/)))[a-zA-Z0-9._~/%?&=#+:@!,-]*");
 
+    private static final Pattern PROBE_PATH = Pattern.compile("/[a-zA-Z0-9._~/%?&=+:@-]*");
     private static final Pattern HEADER = Pattern.compile("[a-zA-Z][a-zA-Z0-9-]{0,63}");
 
     /** In place of a header's name: a tunnel sends the client's address with the PROXY protocol. */
@@ -61,6 +62,11 @@ public final class ProxySyntax {
     /** Returns whether a text is a name or an address in lower case, with an optional port. */
     public static boolean isAuthority(String text) {
         return text.length() <= LENGTH_MAX && text.matches("([a-z0-9][a-z0-9._-]*|\\[[0-9a-f:.]+])(:[0-9]{1,5})?");
+    }
+
+    /** Returns whether a text is an absolute path, with an optional query. A route's path may get a final slash. */
+    public static boolean isProbePath(String path) {
+        return path.length() <= LENGTH_MAX + 1 && PROBE_PATH.matcher(path).matches();
     }
 
     public static boolean isHeader(String name) {

@@ -1,5 +1,6 @@
 package io.skep.cli.doctor;
 
+import io.skep.common.firewall.InputRules;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.NetworkCheckReport;
@@ -32,7 +33,6 @@ public final class FirewallFindings {
     private static final String PATHS = "data path";
     private static final String COMMAND = "\n        ";
     private static final int PROBE_TIMEOUT_SECONDS = 15;
-    private static final Path LEGACY_TABLES = Path.of("/proc/thread-self/net/ip_tables_names");
     private static final List<Port> SWARM_PORTS =
             List.of(new Port(2377, "tcp"), new Port(7946, "tcp"), new Port(7946, "udp"), new Port(4789, "udp"));
 
@@ -55,9 +55,9 @@ public final class FirewallFindings {
     }
 
     static List<Finding> ofRules(List<ListenHost> listeners) {
-        List<InputChain> filters;
+        InputRules firewall;
         try {
-            filters = read();
+            firewall = InputRules.read(program -> SearchPath.find(program).isPresent());
         } catch (IOException e) {
             return List.of(DoctorFindings.warn(
                     FindingCode.HOST_CHECK_SKIPPED,
@@ -72,11 +72,11 @@ public final class FirewallFindings {
             }
         }
         List<Finding> findings = new ArrayList<>();
-        addBlocked(FindingCode.HOST_FIREWALL_BLOCKS_API, findings, filters, api, "remote clients cannot reach the API");
+        addBlocked(FindingCode.HOST_FIREWALL_BLOCKS_API, findings, firewall, api, "remote clients cannot reach the API");
         addBlocked(
                 FindingCode.HOST_FIREWALL_BLOCKS_SWARM,
                 findings,
-                filters,
+                firewall,
                 SWARM_PORTS,
                 "other swarm nodes cannot reach this one");
         return findings.isEmpty()
@@ -85,10 +85,10 @@ public final class FirewallFindings {
     }
 
     private static void addBlocked(
-            FindingCode code, List<Finding> findings, List<InputChain> filters, List<Port> ports, String effect) {
+            FindingCode code, List<Finding> findings, InputRules firewall, List<Port> ports, String effect) {
         List<Port> blocked = ports.stream()
                 .distinct()
-                .filter(port -> filters.stream().anyMatch(filter -> filter.blocks(port)))
+                .filter(firewall::blocks)
                 .toList();
         if (!blocked.isEmpty()) {
             findings.add(DoctorFindings.warn(
@@ -99,28 +99,6 @@ public final class FirewallFindings {
                     "with ufw, firewalld or nftables, run" + COMMAND
                             + String.join(COMMAND, FirewallAdvice.allowPorts(blocked))));
         }
-    }
-
-    private static List<InputChain> read() throws IOException {
-        List<InputChain> filters = new ArrayList<>();
-        if (SearchPath.find("nft").isPresent()) {
-            // nft mixes warnings about tables that iptables manages into its JSON output.
-            String listing = output("nft", "-j", "list", "ruleset").replaceAll("# Warning:[^\n]*\n", "");
-            filters.addAll(NftablesParser.parse(JsonTree.read(listing.getBytes(StandardCharsets.UTF_8))));
-        }
-        // iptables-legacy would load its kernel modules and create its tables just to list them.
-        boolean legacy =
-                Files.exists(LEGACY_TABLES) && Files.readString(LEGACY_TABLES).contains("filter");
-        for (String program : legacy ? List.of("iptables-nft", "iptables-legacy") : List.of("iptables-nft")) {
-            if (SearchPath.find(program).isPresent()) {
-                try {
-                    filters.add(IptablesParser.parse(output(program, "-w", "-S")));
-                } catch (IOException e) {
-                    // iptables cannot list an "ip filter" table that nft created. That table was read above.
-                }
-            }
-        }
-        return filters;
     }
 
     private static List<Finding> ofPaths(String socket) {
@@ -146,15 +124,5 @@ public final class FirewallFindings {
                     path.fix().stream().map(JsonFields::printable).collect(Collectors.joining(COMMAND))));
         }
         return findings.isEmpty() ? List.of(DoctorFindings.ok(PATHS, "no path to another node is blocked")) : findings;
-    }
-
-    private static String output(String... command) throws IOException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        process.getOutputStream().close();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (process.onExit().join().exitValue() != 0) {
-            throw new IOException(command[0] + " failed: " + output.strip());
-        }
-        return output;
     }
 }

@@ -18,7 +18,7 @@ final class FailureLogs {
 
     /** Returns the response for a service or task as the manager sent it. An older manager has none. */
     static JsonView fetch(Explanation explanation, ApiClient api) throws IOException {
-        return explanation.kind().equals("node")
+        return explanation.kind().equals("node") || explanation.kind().equals("route")
                 ? JsonView.EMPTY
                 : api.find(LogRoutes.FAILURES.at(explanation.id()).uri());
     }

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
             "Explain why tasks are pending, were moved, restarted or rejected, and suggest fixes.",
             "Works with any manager."
         },
-        footer = {"skep why shop_web", "skep why --type node oak"},
+        footer = {"skep why shop_web", "skep why photos.home", "skep why --type node oak"},
         mixinStandardHelpOptions = true)
 public final class WhyCommand implements Callable<Integer> {
     private final CommandContext terminal;
@@ -51,10 +51,10 @@ public final class WhyCommand implements Callable<Integer> {
             names = "--type",
             paramLabel = "TYPE",
             defaultValue = "",
-            description = "Object type, if NAME is ambiguous: service, task or node")
+            description = "Object type, if NAME is ambiguous: service, task, node or route")
     private String type = "";
 
-    @Parameters(paramLabel = "NAME", description = "Name or ID of a service, task (such as web.2) or node")
+    @Parameters(paramLabel = "NAME", description = "Name or ID of a service, task (such as web.2) or node, or an HTTPS name")
     private String name = "";
 
     /** Resolves the names that only the client knows, such as those of the project's services. */

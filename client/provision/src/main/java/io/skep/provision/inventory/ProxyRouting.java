@@ -38,7 +38,7 @@ public record ProxyRouting(
             "tls-legacy",
             "host-header",
             "login",
-            "login-exempt");
+            "login-exempt", "probe");
 
     static ProxyRouting parse(YamlValue.Mapping proxy) throws YamlException {
         YamlValue outside = proxy.get("outside-port");

@@ -1,5 +1,6 @@
 package io.skep.control.command;
 
+import io.skep.control.proxy.ProbeLabel;
 import io.skep.control.alias.ServiceAliases;
 import io.skep.control.allocator.FixedAddresses;
 import io.skep.control.dependency.DependencyGraph;
@@ -213,6 +214,7 @@ final class ServiceCommands {
         ServiceSpec resolved = withNetworkIds(state, HostOptionResolver.resolved(spec, current));
         NetworkModeValidation.check(state, resolved);
         FixedAddresses.check(state, resolved);
+        ProbeLabel.check(state, resolved);
         if (current == null || !current.getDown()) {
             checkPorts(state, serviceId, resolved);
         }

@@ -143,6 +143,9 @@ public final class Explainer {
         }
         int conditions = addConditions(service, newest, findings);
         ServiceHealth health = ServiceHealth.of(state, service, now);
+        if (!health.outages().isEmpty()) {
+            ProbeFindings.explain(state, visible, each -> each.getServiceId().equals(service.getId()), findings);
+        }
         addDeployment(service, health, findings);
         return new Explanation(
                 "service",
@@ -352,6 +355,9 @@ public final class Explainer {
         boolean ready = node.getStatus().getState() == NodeStatus.State.READY;
         boolean available = Nodes.isAvailable(node);
         int conditions = addConditions(node, ClusterConditions.of(visible, node), findings);
+        ProbeFindings.listeners(state, visible).stream()
+                .filter(finding -> finding.subject().id().equals(node.getId()))
+                .forEach(finding -> findings.add(name, finding));
         int running = 0;
         for (Task task : visible.tasksOfNode(node.getId())) {
             running += taskExplainer.isRunning(task) ? 1 : 0;

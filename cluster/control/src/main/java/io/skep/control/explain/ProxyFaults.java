@@ -1,5 +1,11 @@
 package io.skep.control.explain;
 
+import java.util.ArrayList;
+import io.skep.wire.BackendFailure.Doubt;
+import io.skep.wire.BrokenStep;
+import io.skep.control.proxy.ProbeLabel;
+import io.skep.control.proxy.RouteProbes;
+import io.skep.wire.BackendFailure.Source;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
@@ -32,9 +38,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges the step from the HTTPS proxy to the tasks of one service: by a task's sockets where they explain a failure,
- * and otherwise by what the nodes' proxies report. These do not know which task a request went to, so a report means
- * that all have failed.
+ * Judges the step from the HTTPS proxy, or from a port that is declared to be HTTP, to the tasks of one service: by a
+ * task's sockets where they explain a failure, and otherwise by the nodes' probes. These do not know which task a
+ * request went to, so their verdict applies to all.
  */
 final class ProxyFaults {
     static final String STEP = "proxy";
@@ -42,54 +48,74 @@ final class ProxyFaults {
     /** For a task that shows no sign of having started, which may be migrating its data. */
     private static final Duration SLOW_START = Duration.ofMinutes(5);
 
-    /** A proxy forgets failed requests within this time. */
-    private static final Duration AFTERMATH = Duration.ofMinutes(1);
+    /** Probes notice the end of a pause within this time. */
+    private static final Duration AFTER_PAUSE = Duration.ofSeconds(15);
+
+    /** A stopped database also has to start again. */
+    private static final Duration AFTER_STOP = Duration.ofSeconds(45);
 
     /** A fault, and the age until which a task may have it because it is starting. */
-    record Symptom(Finding fault, Duration grace) {}
+    record Symptom(Finding fault, Duration grace, boolean partial) {
+        Symptom(Finding fault, Duration grace) {
+            this(fault, grace, false);
+        }
+    }
 
     private final boolean routed;
-    private final List<Integer> tlsPorts;
-    private final @Nullable BackendFailure failure;
+    private final List<ProxyRule> rules;
+    private final @Nullable ProbeVerdict verdict;
     private final Instant now;
 
     ProxyFaults(ClusterState state, Service service, Instant now) {
         this.now = now;
         this.routed = service.getSpec().hasProxy()
                 && RouteTable.settings(state).getEnabled()
-                && StackUpdates.activeSafe(state, service) == null;
-        this.tlsPorts = ProxyRules.of(service.getSpec()).stream()
-                .filter(rule -> rule.getOptions().hasTls())
-                .map(ProxyRule::getPort)
-                .toList();
-        this.failure = routed ? reported(state, service, now) : null;
+                && !RouteProbes.isSuspended(state, service);
+        this.rules = ProxyRules.of(service.getSpec());
+        ProbeVerdict probed = routed || ProbeLabel.isOn(service) ? ProbeVerdict.of(state, service) : null;
+        this.verdict = probed == null || isInterrupted(state, service, now) ? null : probed;
     }
 
-    private static @Nullable BackendFailure reported(ClusterState state, Service service, Instant now) {
-        return state.nodes().values().stream()
-                .filter(node -> node.getStatus().getState() == NodeStatus.State.READY)
-                .flatMap(node -> node.getDescription().getBackendFailuresList().stream())
-                .filter(each -> each.getServiceId().equals(service.getId()))
-                .min(Comparator.comparing(BackendFailure::getMaybeStarting)
-                        .thenComparingInt(BackendFailure::getKindValue))
-                .filter(each -> each.getKind() == Kind.TLS || !isInterruptedByBackup(state, service, now))
-                .orElse(null);
-    }
-
-    /** An application also fails while its stack's database is paused. */
-    private static boolean isInterruptedByBackup(ClusterState state, Service service, Instant now) {
+    /** Returns whether a backup or a restore has stopped or paused the service, or its stack's database. */
+    static boolean isInterrupted(ClusterState state, Service service, Instant now) {
         String stack = StackUpdates.stackOf(service);
-        return (stack.isEmpty() ? List.of(service) : StackUpdates.services(state, stack))
-                .stream()
-                        .flatMap(each -> VolumeRecords.mounts(state, each).stream())
+        return (stack.isEmpty() ? List.of(service) : StackUpdates.services(state, stack)).stream()
+                .anyMatch(each -> VolumeRecords.mounts(state, each).stream()
                         .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
-                        .filter(volume -> volume.hasJob() && volume.getJob().getMode() != VolumeJob.Mode.LIVE)
-                        .anyMatch(volume -> isRecent(volume.getJob(), now));
+                        .anyMatch(volume -> volume.hasJob() && interrupts(state, volume.getJob(), each, now)));
     }
 
-    private static boolean isRecent(VolumeJob job, Instant now) {
-        return (job.getPhase() != VolumeJob.Phase.SUCCEEDED && job.getPhase() != VolumeJob.Phase.FAILED)
-                || now.isBefore(ProtoTimes.instant(job.getSince()).plus(AFTERMATH));
+    /** A pause that is too short for the task's node to report is also too short for a probe to. */
+    private static boolean interrupts(ClusterState state, VolumeJob job, Service user, Instant now) {
+        boolean stops = job.getRestore() || job.getMode() == VolumeJob.Mode.STOP;
+        if (!stops && job.getMode() != VolumeJob.Mode.PAUSE) {
+            return false;
+        }
+        return switch (job.getPhase()) {
+            case STOPPING, FINISHING -> true;
+            case SUCCEEDED, FAILED -> now.isBefore(ProtoTimes.instant(job.getSince()).plus(stops ? AFTER_STOP : AFTER_PAUSE));
+            case RUNNING, UNRECOGNIZED -> !stops && state.tasksOfService(user.getId()).stream()
+                    .filter(TaskStates::isServing)
+                    .flatMap(task -> task.getStatus().getContainer().getReachability().getBrokenList().stream())
+                    .anyMatch(step -> step.getStep() == BrokenStep.Step.PROCESS);
+        };
+    }
+
+    /** Returns whether clients may still be served, despite a task's symptom. */
+    boolean isPartial(Task task) {
+        Symptom symptom = symptom(task);
+        return symptom != null && symptom.partial();
+    }
+
+    /** Returns the ports that serve no client, if the task has a symptom. */
+    List<Integer> failingPorts(Task task) {
+        return Stream.concat(Stream.of(failingPort(task)),
+                        verdict == null || verdict.isPartial() || verdict.failure().getSource() == Source.TRAFFIC ? Stream.empty() : rules.stream().map(ProxyRule::getPort))
+                .toList();
+    }
+
+    private int port(BackendFailure failure) {
+        return failure.getPort() != 0 || rules.isEmpty() ? failure.getPort() : rules.getFirst().getPort();
     }
 
     /** Returns the fault of a running task that has had time to start, or null. */
@@ -107,24 +133,25 @@ final class ProxyFaults {
         return symptom(task, failingPort(task));
     }
 
-    /** Returns the first proxied port with a symptom, or else the main one. */
+    /** Returns the first proxied port with a symptom, or else the one whose probe fails. */
     int failingPort(Task task) {
         return TaskPorts.proxied(task.getSpec()).stream()
                 .filter(port -> symptom(task, port) != null)
                 .findFirst()
-                .orElse(task.getSpec().getProxyPort());
+                .orElse(verdict == null ? 0 : port(verdict.failure()));
     }
 
     private @Nullable Symptom symptom(Task task, int port) {
-        if (!routed || port == 0) {
+        if (port == 0 || (!routed && verdict == null)) {
             return null;
         }
+        boolean proxied = routed && TaskPorts.proxied(task.getSpec()).contains(port);
         List<ClosedPort> closed =
                 task.getStatus().getContainer().getReachability().getClosedList();
         TaskSockets sockets = TaskSockets.of(task);
         Duration grace = TaskPorts.startGrace(
                 closed.stream().mapToInt(ClosedPort::getStartupSeconds).max().orElse(0));
-        if (sockets != null && sockets.binding(port) == Binding.LOOPBACK) {
+        if (proxied && sockets != null && sockets.binding(port) == Binding.LOOPBACK) {
             return new Symptom(
                     fault(
                             FindingCode.TASK_PORT_LOOPBACK,
@@ -132,7 +159,7 @@ final class ProxyFaults {
                             bind(port)),
                     grace);
         }
-        if (sockets != null && sockets.binding(port) == Binding.NONE) {
+        if (proxied && sockets != null && sockets.binding(port) == Binding.NONE) {
             return new Symptom(
                     fault(
                             FindingCode.TASK_PORT_CLOSED,
@@ -142,19 +169,31 @@ final class ProxyFaults {
                             ? SLOW_START
                             : grace);
         }
-        Finding fault =
-                (failure == null || failure.getPort() != (port == task.getSpec().getProxyPort() ? 0 : port))
-                        ? null
-                        : describe(failure, task, port, sockets);
-        return failure == null || fault == null
-                ? null
-                : new Symptom(fault, failure.getMaybeStarting() ? SLOW_START : grace);
+        if (verdict == null || port(verdict.failure()) != port) {
+            return null;
+        }
+        BackendFailure failure = verdict.failure();
+        Finding fault = describe(failure, task, port, sockets);
+        if (fault == null) {
+            return null;
+        }
+        List<Hint> hints = new ArrayList<>(fault.hints());
+        if (failure.getDoubt() == Doubt.NEVER_PASSED || failure.getDoubt() == Doubt.CLIENTS_SERVED || failure.getKind() == Kind.ERROR_STATUS) {
+            hints.add(new Hint("if the application works, set the label " + SkepLabel.PROBE.key() + " to a path that responds, or to off", ""));
+        }
+        return new Symptom(
+                Finding.of(fault.code(), verdict.qualify(fault.message()), hints).withKey(fault.key()),
+                failure.getMaybeStarting() ? SLOW_START : grace,
+                verdict.isPartial());
     }
 
     /** Returns null for a kind that only a later release knows. */
     private @Nullable Finding describe(BackendFailure failure, Task task, int number, @Nullable TaskSockets sockets) {
         String port = "port " + number + "/tcp";
-        if (tlsPorts.contains(number)
+        if (failure.getSource() == Source.PORT) {
+            return Finding.of(FindingCode.PROBE_FAILED, ProbeVerdict.describe(failure) + " on its published " + port, logs(task)).withKey("port");
+        }
+        if (rules.stream().anyMatch(rule -> rule.getPort() == number && rule.getOptions().hasTls())
                 && (failure.getKind() == Kind.NO_RESPONSE || failure.getKind() == Kind.INVALID_RESPONSE)) {
             return fault(
                     FindingCode.PROXY_BACKEND_HANDSHAKE_FAILED,
@@ -187,7 +226,7 @@ final class ProxyFaults {
             case NO_RESPONSE ->
                 fault(
                         FindingCode.PROXY_BACKEND_NO_RESPONSE,
-                        "does not respond to the HTTPS proxy on " + port + " before its clients give up",
+                        "does not respond to the HTTPS proxy on " + port,
                         logs(task));
             case INVALID_RESPONSE ->
                 fault(
@@ -204,7 +243,7 @@ final class ProxyFaults {
             case ERROR_STATUS ->
                 fault(
                         FindingCode.PROXY_BACKEND_ERROR_STATUS,
-                        "responds to all of the HTTPS proxy's requests on " + port + " with " + failure.getStatus(),
+                        "responds to the HTTPS proxy's requests on " + port + " with " + failure.getStatus(),
                         logs(task));
             case UNKNOWN, UNRECOGNIZED -> null;
         };
@@ -222,14 +261,14 @@ final class ProxyFaults {
         return new Hint("check its logs", "skep logs " + ShellWords.quote(task.getId()));
     }
 
-    private static Hint label(Task task, int failing, @Nullable TaskSockets sockets) {
-        if (failing != task.getSpec().getProxyPort()) {
+    private Hint label(Task task, int failing, @Nullable TaskSockets sockets) {
+        if (failing != rules.getFirst().getPort()) {
             return new Hint("correct the label io.skep.proxy.NAME.port that has the value " + failing, "");
         }
         List<Integer> others = Stream.ofNullable(sockets)
                 .flatMap(known -> known.reachable().stream())
                 .map(ListeningSocket::getPort)
-                .filter(port -> port != task.getSpec().getProxyPort())
+                .filter(port -> port != failing)
                 .distinct()
                 .toList();
         String key = SkepLabel.PROXY_PORT.key();

@@ -147,6 +147,7 @@ public final class ProxyStatus {
         for (ProxyRoute route : routes()) {
             certificate(route).findingFor(subject(route), route.getHost()).ifPresent(findings::add);
         }
+        findings.addAll(ProbeFindings.of(state, visible, routes(), now));
         findings.addAll(certificates.withoutRoutes(visible));
         for (Node node : visible.nodes().values()) {
             String domain = ProxyCommands.lanDomain(node);
@@ -211,7 +212,9 @@ public final class ProxyStatus {
                             new Hint("start it", "skep proxy up")));
         }
         for (Finding finding : findings()) {
-            if (finding.subject().id().equals(service.getId())) {
+            if (finding.code() == FindingCode.PROXY_UNREACHABLE) {
+ collector.add("node " + finding.subject().name(), finding);
+} else if (finding.subject().id().equals(service.getId())) {
                 collector.add(name, finding);
             }
         }
@@ -250,7 +253,7 @@ public final class ProxyStatus {
                                         + (sockets == null ? "" : "; it " + sockets.describe()),
                                 symptom.fault().hints()));
             }
-            failing += symptom != null || (outage != null && !outage.partial()) ? 1 : 0;
+            failing += (symptom != null && !symptom.partial()) || (outage != null && !outage.partial()) ? 1 : 0;
         }
         return failing > 0 && failing == running.size();
     }

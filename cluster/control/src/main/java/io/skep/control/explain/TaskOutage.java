@@ -75,12 +75,13 @@ public record TaskOutage(Task task, List<Finding> faults, boolean partial) {
         }
         broken.forEach(step -> served.removeAll(step.getDeadPortsList()));
         if (atProxy != null) {
-            served.remove(proxy.failingPort(task));
+            proxy.failingPorts(task).forEach(served::remove);
         }
         boolean partial = !cutOff
                 && sockets != null
                 && served.stream().anyMatch(port -> sockets.binding(port) == Binding.REACHABLE);
-        return new TaskOutage(task, List.copyOf(faults), partial);
+        boolean doubtful = atProxy != null && faults.size() == 1 && proxy.isPartial(task);
+        return new TaskOutage(task, List.copyOf(faults), partial || doubtful);
     }
 
     /** The leader checks the announcements of nodes that send no reports. */

@@ -36,7 +36,7 @@ final class ExternalRoutes {
     private static final Pattern TARGET =
             Pattern.compile("(?i)(?<scheme>https?)://(?<host>[a-z0-9.-]+|\\[[0-9a-f:.]+])(:(?<port>[0-9]+))?/?");
     private static final List<String> SETTINGS = Stream.concat(
-                    RouteValues.KEYS.stream(), Stream.of(HOST_HEADER, TLS_LEGACY))
+                    Stream.concat(RouteValues.KEYS.stream(), Stream.of(RouteProbes.SETTING)), Stream.of(HOST_HEADER, TLS_LEGACY))
             .filter(key -> !Set.of("host", "path", "port").contains(key))
             .toList();
 
@@ -84,6 +84,10 @@ final class ExternalRoutes {
                 throw errors.invalid("setting", key, "expected at most " + SETTING_LENGTH_MAX + " characters");
             }
         });
+        String probe = given.getSettingsOrDefault(RouteProbes.SETTING, ProbeLabel.OFF);
+        if (!probe.equals(ProbeLabel.OFF) && !ProxySyntax.isProbePath(probe)) {
+            throw errors.invalid(RouteProbes.SETTING, probe, "expected a path such as /, or off");
+        }
         Map<String, String> values = new TreeMap<>(given.getSettingsMap());
         String host = name.split("/", 2)[0];
         if (!ProxySyntax.isHostPattern(host)) {

@@ -1,5 +1,14 @@
 package io.skep.control.explain;
 
+import io.skep.common.label.SkepLabel;
+import io.skep.wire.BackendFailure.Doubt;
+import io.skep.control.proxy.ProbeLabel;
+import io.skep.wire.ProbePlan;
+import io.skep.control.proxy.ProbeRing;
+import io.skep.wire.RouteProbe;
+import io.skep.control.proxy.RouteProbes;
+import io.skep.wire.BackendFailure.Source;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.Finding;
@@ -175,7 +184,7 @@ class ProxyOutageTest {
         proxySees(BackendFailure.Kind.REFUSED, false);
         assertThat(onlyCause()).endsWith("refuses the HTTPS proxy's connections to port 80/tcp");
         proxySees(BackendFailure.Kind.ERROR_STATUS, false);
-        assertThat(onlyCause()).endsWith("responds to all of the HTTPS proxy's requests on port 80/tcp with 503");
+        assertThat(onlyCause()).endsWith("responds to the HTTPS proxy's requests on port 80/tcp with 503");
         proxySees(BackendFailure.Kind.TLS, false);
         assertThat(onlyCause()).contains("expects TLS on port 80/tcp");
 
@@ -199,11 +208,83 @@ class ProxyOutageTest {
         assertThat(findings()).hasSize(1);
 
         VolumeRecord.Builder volume = VolumeRecord.newBuilder().setName("data").setNodeId("oak");
-        volume.getJobBuilder().setPhase(VolumeJob.Phase.SUCCEEDED).setSince(ProtoTimes.timestamp(cluster.world.now()));
+        volume.getJobBuilder().setId("job").setNodeId("oak").setSince(ProtoTimes.timestamp(cluster.world.now()));
+        cluster.change(transaction -> transaction.put(Kind.VOLUME, volume.build()));
+        assertThat(findings()).as("during the upload").hasSize(1);
+        assertThat(ProxyFaults.isInterrupted(cluster.state(), cluster.service("web-id"), cluster.world.now())).isFalse();
+        report(listening("", 80).addBroken(BrokenStep.newBuilder().setStep(BrokenStep.Step.PROCESS)));
+        assertThat(ProxyFaults.isInterrupted(cluster.state(), cluster.service("web-id"), cluster.world.now())).isTrue();
+        report(listening("", 80));
+        volume.getJobBuilder().setPhase(VolumeJob.Phase.SUCCEEDED);
         cluster.change(transaction -> transaction.put(Kind.VOLUME, volume.build()));
         assertThat(findings()).isEmpty();
-        cluster.advance(Duration.ofSeconds(61));
+        cluster.advance(Duration.ofSeconds(16));
         assertThat(findings()).hasSize(1);
+    }
+
+    private void upgradeNodes() {
+        Map.of("oak", "10.0.0.1", "elm", "10.0.0.2").forEach((name, address) -> cluster.node(name, node -> {
+            node.getStatusBuilder().setAddr(address);
+            node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT).getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "0.5.0");
+        }));
+        cluster.advance(STARTED);
+    }
+
+    private void probeFails(String reporter, String via, Doubt doubt) {
+        cluster.node(reporter, node -> node.getDescriptionBuilder().clearBackendFailures().addBackendFailuresBuilder()
+                .setSource(Source.ROUTE).setServiceId("web-id").setRoute("web.example.org").setViaNodeId(via)
+                .setKind(BackendFailure.Kind.NO_RESPONSE).setDoubt(doubt));
+    }
+
+    private void label(String value) {
+        cluster.update("web-id", spec -> spec.getAnnotationsBuilder().putLabels("io.skep.probe", value));
+    }
+
+    @Test
+    void onlyACertainFailureThroughAllProxiesIsCritical() {
+        upgradeNodes();
+        proxySees(BackendFailure.Kind.ERROR_STATUS, false);
+        assertThat(findings()).as("inferred by 0.4.0").extracting(Finding::severity).containsExactly(Severity.WARNING);
+        probeFails("elm", "oak", Doubt.NONE);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
+        probeFails("oak", "elm", Doubt.NEVER_PASSED);
+        assertThat(onlyCause()).contains("does not respond");
+        for (Doubt doubt : List.of(Doubt.NEVER_PASSED, Doubt.CLIENTS_SERVED, Doubt.INTERMITTENT)) {
+            probeFails("elm", "oak", doubt);
+            assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
+        }
+        label("off");
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void eachNodeProbesTheOtherWithTheLabelsPathsAndPorts() {
+        cluster.update("web-id", spec -> spec.getEndpointBuilder().addPortsBuilder().setPublishedPort(9090).setTargetPort(90));
+        upgradeNodes();
+        ProbeRing ring = ProbeRing.of(cluster.state());
+        label("/health");
+        assertThat(RouteProbes.of(cluster.state(), cluster.service("web-id")).values()).extracting(RouteProbe::getPath).containsExactly("/health");
+        assertThat(ring.ports(cluster.state(), cluster.service("web-id"))).isEmpty();
+        for (String value : List.of("9090/up", "/health, 90/up")) {
+            label(value);
+            ProbeLabel.check(cluster.state(), cluster.service("web-id").getSpec());
+            ProbePlan plan = Objects.requireNonNull(ring.plans(ring.ports(cluster.state(), cluster.service("web-id"))).get("oak"));
+            assertThat(plan.getPeer().getNodeId()).isEqualTo("elm");
+            assertThat(plan.getPortsList()).extracting(port -> port.getAddress() + ":" + port.getPort() + port.getProbe().getPath()).containsExactly("10.0.0.2:9090/up");
+        }
+        for (String value : List.of("health", "/a b", "/a|b", "/a\r\nb", "/a,/b", "22", "70000", "90,", "off,90")) {
+            label(value);
+            assertThatThrownBy(() -> ProbeLabel.check(cluster.state(), cluster.service("web-id").getSpec())).hasMessageContaining("for label io.skep.probe");
+        }
+    }
+
+    @Test
+    void whyFindsANameOrAUrl() {
+        RouteExplainer routes = new RouteExplainer(cluster.state(), cluster.state(), cluster.world.now());
+        for (String name : List.of("web.example.org", "https://WEB.example.org.:8443/a/b?c")) {
+            assertThat(routes.explain(Objects.requireNonNull(routes.find(name))).name()).isEqualTo("web");
+        }
+        assertThat(routes.find("other.example.org")).isNull();
     }
 
     /** Returns the number of writes. */

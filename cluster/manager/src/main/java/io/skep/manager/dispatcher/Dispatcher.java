@@ -124,6 +124,7 @@ public final class Dispatcher implements AutoCloseable {
     private final LossListener lost;
     private final ConcurrentHashMap<String, Entry> byNode = new ConcurrentHashMap<>();
     private final ProxyConfigs proxyConfigs = new ProxyConfigs();
+    private final ProbePlans probePlans = new ProbePlans();
     private final WindowsNodes windowsNodes = new WindowsNodes();
     private volatile boolean closed;
 
@@ -188,7 +189,7 @@ public final class Dispatcher implements AutoCloseable {
             if (known != null && known.session.id().equals(sessionId)) {
                 return known;
             }
-            NodeSession made = new NodeSession(nodeId, ids.nextId(), managers, proxyConfigs, windowsNodes, ports);
+            NodeSession made = new NodeSession(nodeId, ids.nextId(), managers, proxyConfigs, probePlans, windowsNodes, ports);
             made.setDeadline(deadline(made, period(made)));
             if (known != null) {
                 ended[0] = known.session;
@@ -470,7 +471,7 @@ public final class Dispatcher implements AutoCloseable {
         StackIsolation.affectedBy(commit).forEach(task -> gather(task, task.getId(), touched));
         ExpectedPaths.affectedBy(commit).forEach(task -> gather(task, task.getId(), touched));
         touched.forEach(NodeSession::markTasksChanged);
-        if (windowsChanged || ProxyConfigs.isAffectedBy(commit)) {
+        if (windowsChanged || ProxyConfigs.isAffectedBy(commit) || probePlans.isAffectedBy(commit)) {
             byNode.values().forEach(entry -> entry.session.markChanged());
         } else if (names) {
             byNode.values().forEach(entry -> entry.session.markNamesChanged());

@@ -1,5 +1,6 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.wire.ProbePlan;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.skep.control.data.ExpectedPaths;
@@ -39,6 +40,7 @@ public final class NodeSession {
     private final String id;
     private final Supplier<List<WeightedPeer>> managers;
     private final ProxyConfigs proxyConfigs;
+    private final ProbePlans probePlans;
     private final WindowsNodes windowsNodes;
     private final ManagerEnvironment ports;
     private final CoalescingTask messages;
@@ -57,12 +59,14 @@ public final class NodeSession {
             String id,
             Supplier<List<WeightedPeer>> managers,
             ProxyConfigs proxyConfigs,
+ ProbePlans probePlans,
             WindowsNodes windowsNodes,
             ManagerEnvironment ports) {
         this.nodeId = nodeId;
         this.id = id;
         this.managers = managers;
         this.proxyConfigs = proxyConfigs;
+ this.probePlans = probePlans;
         this.windowsNodes = windowsNodes;
         this.ports = ports;
         this.messages = new CoalescingTask(ports, Duration.ZERO, this::sendMessage);
@@ -256,6 +260,10 @@ public final class NodeSession {
                 .addAllVolumeOperations(ExpectedPaths.applyTo(state, VolumeOperations.ofNode(state, nodeId)));
         if (answersNames) {
             told.setNames(LanDnsNames.of(state));
+        }
+        ProbePlan probes = probePlans.of(state, nodeId);
+        if (probes != null) {
+            told.setProbes(probes);
         }
         SessionMessage message = told.build();
         ProxyConfig proxy = proxyConfigs.of(state, node);

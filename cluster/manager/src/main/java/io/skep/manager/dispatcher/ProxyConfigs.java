@@ -1,5 +1,7 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.wire.RouteProbe;
+import io.skep.control.proxy.RouteProbes;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.isolation.StackIsolation;
@@ -108,8 +110,14 @@ final class ProxyConfigs {
                 .setAcmeThumbprint(ServedCertificates.acmeThumbprint(state));
         ServedCertificates.acmeTokens(state).ifPresent(config::setAcmeTokens);
         CertificateSources.privateCa(state).ifPresent(root -> config.setRootPemBytes(root.getCertificate()));
+        config.setProbeKey(RouteProbes.key(state));
+        Map<String, Map<String, RouteProbe>> probes = new HashMap<>();
         for (ProxyRoute.Builder route : config.getRoutesBuilderList()) {
             Service service = state.services().get(route.getServiceId());
+            RouteProbe probe = probes.computeIfAbsent(route.getServiceId(), _ -> service == null ? RouteProbes.ofDevices(state) : RouteProbes.of(state, service)).get(RouteProbes.name(route));
+            if (probe != null) {
+                route.setProbe(probe);
+            }
             if (service != null) {
                 route.setStack(service.getSpec().getAnnotations().getLabelsOrDefault("com.docker.stack.namespace", ""));
             }

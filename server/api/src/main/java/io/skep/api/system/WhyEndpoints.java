@@ -1,5 +1,7 @@
 package io.skep.api.system;
 
+import io.skep.wire.ProxyRoute;
+import io.skep.control.explain.RouteExplainer;
 import com.google.protobuf.Message;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
@@ -25,7 +27,7 @@ import java.util.stream.Stream;
 
 /** {@code /skep/why/NAME}: explains the state of a service, task or node. A Skep extension. */
 public final class WhyEndpoints {
-    private static final Set<String> TYPES = Set.of("", "service", "task", "node");
+    private static final Set<String> TYPES = Set.of("", "service", "task", "node", "route");
 
     private final ClusterProvider clusterProvider;
     private final UnaryOperator<ClusterState> authorizedView;
@@ -55,16 +57,18 @@ public final class WhyEndpoints {
 
     private Explanation explain(String name, String type) {
         if (!TYPES.contains(type)) {
-            throw new ApiException(400, "invalid type \"" + type + "\": expected service, task or node");
+            throw new ApiException(400, "invalid type \"" + type + "\": expected service, task, node or route");
         }
         ClusterState state = clusterProvider.cluster().read();
         ClusterState visible = authorizedView.apply(state);
-        Object found = find(visible, type, name);
+        RouteExplainer routes = new RouteExplainer(state, visible, clusterProvider.cluster().now());
+ Object found = find(visible, routes, type, name);
         Explainer explainer =
                 new Explainer(state, visible, clusterProvider.cluster().now());
         Explanation explanation = switch (found) {
             case Service service -> explainer.explain(unfiltered(state, Kind.SERVICE, service));
             case Task task -> explainer.explain(unfiltered(state, Kind.TASK, task));
+            case ProxyRoute route -> routes.explain(route);
             default -> explainer.explain(unfiltered(state, Kind.NODE, (Node) found));
         };
         return explanation.withHints(hint -> callerHints.apply(state, hint));
@@ -76,8 +80,8 @@ public final class WhyEndpoints {
         return whole == null ? visible : whole;
     }
 
-    /** Resolves a service, node or task. A short task name refers to the newest task in its slot. */
-    private static Object find(ClusterState state, String type, String name) {
+    /** Resolves a service, node, task or route. A short task name refers to the newest task in its slot. */
+    private static Object find(ClusterState state, RouteExplainer routes, String type, String name) {
         List<Kind<?>> kinds = Stream.<Kind<?>>of(Kind.SERVICE, Kind.NODE, Kind.TASK)
                 .filter(kind -> type.isEmpty() || kind.toString().equals(type))
                 // The exact name of one kind wins over an id prefix of another.
@@ -97,6 +101,10 @@ public final class WhyEndpoints {
         Task task = type.isEmpty() || type.equals("task") ? Explainer.newestTaskNamed(state, name) : null;
         if (task != null) {
             return task;
+        }
+        ProxyRoute route = type.isEmpty() || type.equals("route") ? routes.find(name) : null;
+        if (route != null) {
+            return route;
         }
         throw new ApiException(
                 404,

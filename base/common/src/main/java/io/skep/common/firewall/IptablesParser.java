@@ -1,8 +1,8 @@
-package io.skep.cli.doctor;
+package io.skep.common.firewall;
 
-import io.skep.cli.doctor.InputChain.Match;
-import io.skep.cli.doctor.InputChain.Rule;
-import io.skep.cli.doctor.InputChain.Verdict;
+import io.skep.common.firewall.InputChain.Match;
+import io.skep.common.firewall.InputChain.Rule;
+import io.skep.common.firewall.InputChain.Verdict;
 import io.skep.common.network.FirewallAdvice.Port;
 import java.util.ArrayList;
 import java.util.HashMap;

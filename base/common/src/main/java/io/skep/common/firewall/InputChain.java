@@ -1,4 +1,4 @@
-package io.skep.cli.doctor;
+package io.skep.common.firewall;
 
 import io.skep.common.network.FirewallAdvice.Port;
 import java.util.List;

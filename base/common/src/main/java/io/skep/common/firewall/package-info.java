@@ -1,0 +1,5 @@
+/** Reads a host's firewall rules, for the daemon and the client. */
+@NullMarked
+package io.skep.common.firewall;
+
+import org.jspecify.annotations.NullMarked;

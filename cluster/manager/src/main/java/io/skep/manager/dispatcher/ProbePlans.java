@@ -1,0 +1,63 @@
+package io.skep.manager.dispatcher;
+
+import io.skep.store.ClusterState;
+import io.skep.store.Commit;
+import io.skep.store.Event;
+import io.skep.store.Kind;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import io.skep.control.proxy.ProbeLabel;
+import io.skep.wire.ProbePlan;
+import io.skep.control.proxy.ProbeRing;
+import io.skep.control.proxy.RouteTable;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
+
+/** Builds the nodes' plans for probes once per change, for all sessions of a manager. Thread-safe. */
+final class ProbePlans {
+    // The tables that the results were built from. They are immutable, and compared by identity.
+    private Object services = List.of();
+    private List<?> sources = List.of();
+
+    private List<Service> labeled = List.of();
+    private Map<String, ProbePlan> plans = Map.of();
+
+    /** Returns whether a commit may change the declared ports. {@link ProxyConfigs} notices all other changes. */
+    synchronized boolean isAffectedBy(Commit commit) {
+        for (Event<?> event : commit.events()) {
+            if (isLabeled(commit.after(), event.before())
+                    || isLabeled(commit.after(), event.after())
+                    || (!labeled.isEmpty() && (event.as(Kind.NODE) != null || event.as(Kind.STACK_UPDATE) != null))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isLabeled(ClusterState state, @Nullable Object object) {
+        return (object instanceof Task task ? state.services().get(task.getServiceId()) : object) instanceof Service service
+                && ProbeLabel.isOn(service);
+    }
+
+    /** Returns null if the node has nothing to probe. */
+    synchronized @Nullable ProbePlan of(ClusterState state, String nodeId) {
+        if (!services.equals(state.services())) {
+            services = state.services();
+            labeled = state.services().values().stream().filter(ProbeLabel::isOn).toList();
+        }
+        if (labeled.isEmpty() && !RouteTable.settings(state).getEnabled()) {
+            sources = List.of();
+            return null;
+        }
+        List<?> latest = labeled.isEmpty()
+                ? List.of(state.nodes())
+                : List.of(state.nodes(), services, state.tasks(), state.table(Kind.STACK_UPDATE));
+        if (!latest.equals(sources)) {
+            ProbeRing ring = ProbeRing.of(state);
+            plans = ring.plans(labeled.stream().flatMap(service -> ring.ports(state, service).stream()).toList());
+            sources = latest;
+        }
+        return plans.get(nodeId);
+    }
+}

@@ -1,0 +1,45 @@
+package io.skep.proxy;
+
+import io.skep.wire.RouteProbe;
+import java.net.ConnectException;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import java.net.SocketTimeoutException;
+import io.skep.wire.BackendFailure.Kind;
+
+/**
+ * The outcome of one probe.
+ *
+ * @param failure null if it has passed
+ * @param status of the application's response, or 0
+ * @param clientsServed whether that proxy's clients have just got a good response
+ */
+record ProbeResult(@Nullable Kind failure, int status, boolean clientsServed) {
+    static final ProbeResult PASSED = new ProbeResult(null, 0, false);
+
+    static ProbeResult failed(Kind kind) {
+        return new ProbeResult(kind, 0, false);
+    }
+
+    /** With 501 and 505, a working server declines the request. */
+    static ProbeResult of(int status) {
+        return new ProbeResult(status >= 500 && status != 501 && status != 505 ? Kind.ERROR_STATUS : null, status, false);
+    }
+
+    static ProbeResult notConnected(IOException cause) {
+        return failed(cause instanceof ConnectException ? Kind.REFUSED : Kind.NO_CONNECTION);
+    }
+
+    static ProbeResult notAnswered(IOException cause) {
+        return failed(cause instanceof SocketTimeoutException ? Kind.NO_RESPONSE : Kind.INVALID_RESPONSE);
+    }
+
+    /** Returns whether a working application may fail like this, as with a long poll, or an API without a start page. */
+    boolean mayBeNormal(RouteProbe probe) {
+        return !probe.getChosen() && (failure == Kind.NO_RESPONSE || failure == Kind.INVALID_RESPONSE || status == 500);
+    }
+
+    boolean isUnconnected() {
+        return failure == Kind.NO_TASK || failure == Kind.REFUSED || failure == Kind.NO_CONNECTION;
+    }
+}

@@ -1,0 +1,108 @@
+package io.skep.proxy;
+
+import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Doubt;
+import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
+import io.skep.wire.BackendFailure.Kind;
+
+/**
+ * Decides from the results of one repeated probe when the next is due, and whether it fails. A report stays the same
+ * while the symptoms vary, because each change is a Raft write. Times are seconds on a monotonic clock.
+ *
+ * <p>Not thread-safe. It does no I/O.
+ */
+final class ProbeSeries {
+    static final int PERIOD = 20;
+
+    /** Longer than a server's reload, and than a backup's pause that the task's node does not report. */
+    static final int LASTING = 30;
+
+    private static final int CONFIRMED_PERIOD = 10;
+
+    /** Another symptom replaces the reported one after this many probes in a row. */
+    private static final int REPEATS_MIN = 4;
+
+    /** Selects the last ten results. */
+    private static final int WINDOW = (1 << 10) - 1;
+
+    /** One bit for each failure; the latest result is the lowest. */
+    private int results;
+
+    private long due;
+    private long failingSince;
+    private boolean disputed;
+    private ProbeResult previous = ProbeResult.PASSED;
+    private int repeats;
+    private @Nullable ProbeResult lasting;
+    private @Nullable ProbeResult intermittent;
+
+    boolean isDue(long now) {
+        return now >= due;
+    }
+
+    /** Returns whether a recent probe has failed. */
+    boolean isSuspect() {
+        return results != 0;
+    }
+
+    /** Returns whether the last probe has failed. */
+    boolean isFailing() {
+        return (results & 1) != 0;
+    }
+
+    /** @param result null if the application was not asked */
+    void add(@Nullable ProbeResult result, long started) {
+        if (result == null) {
+            due = started + PERIOD;
+            return;
+        }
+        failingSince = isFailing() ? failingSince : started;
+        results = ((results << 1) | (result.failure() == null ? 0 : 1)) & WINDOW;
+        if (result.failure() != null) {
+            fail(result, started);
+        } else {
+            // The end of an outage is not the start of an intermittent one.
+            results = lasting == null ? results : 0;
+            intermittent = results == 0 ? null : intermittent;
+            lasting = null;
+            disputed = false;
+        }
+        due = started + (results == 0 || disputed ? PERIOD : lasting == null ? 1 : CONFIRMED_PERIOD);
+    }
+
+    private void fail(ProbeResult result, long started) {
+        repeats = previous.failure() == result.failure() && previous.status() == result.status() ? repeats + 1 : 1;
+        previous = result;
+        boolean slow = result.failure() == Kind.NO_RESPONSE;
+        long seconds = started - failingSince + (slow ? ProbeConnection.RESPONSE_TIMEOUT.toSeconds() : 0);
+        int streaks = Integer.bitCount(results & ~(results << 1));
+        if (seconds >= (intermittent == null ? LASTING : 2 * LASTING)) {
+            lasting = lasting == null || repeats >= REPEATS_MIN ? result : lasting;
+            disputed = !result.isUnconnected() && (disputed || result.clientsServed());
+        } else if (intermittent == null && streaks >= (slow ? 2 : 3)) {
+            intermittent = result;
+        }
+    }
+
+    /**
+     * Returns the failure to report, without its subject.
+     *
+     * @param mayBeNormal whether a working application could give a result
+     */
+    @Nullable BackendFailure failure(Predicate<ProbeResult> mayBeNormal) {
+        ProbeResult result = lasting == null ? intermittent : lasting;
+        if (result == null || result.failure() == null) {
+            return null;
+        }
+        BackendFailure.Builder failure = BackendFailure.newBuilder().setKind(result.failure()).setStatus(result.status());
+        if (lasting == null) {
+            failure.setDoubt(Doubt.INTERMITTENT);
+        } else if (disputed) {
+            failure.setDoubt(Doubt.CLIENTS_SERVED);
+        } else if (mayBeNormal.test(result)) {
+            failure.setDoubt(Doubt.NEVER_PASSED);
+        }
+        return failure.build();
+    }
+}

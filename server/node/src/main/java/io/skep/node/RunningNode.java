@@ -503,7 +503,7 @@ final class RunningNode implements AutoCloseable {
             }
             if (settings.proxy() != null) {
                 settings.proxy().update(proxyConfig.apply(message));
- settings.proxy().probe(message.getProbes());
+                settings.proxy().probe(message.getProbes());
             }
             if (message.hasNode()) {
                 HostReport.checkSubnets(message.getNode(), settings.conditions());

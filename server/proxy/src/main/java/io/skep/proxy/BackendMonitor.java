@@ -1,33 +1,33 @@
 package io.skep.proxy;
 
-import java.util.function.IntPredicate;
-import java.util.ArrayList;
-import io.skep.wire.BackendFailure;
 import io.skep.network.service.BackendProbe;
-import java.time.Duration;
-import java.util.function.Function;
-import java.util.HashSet;
-import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import java.nio.file.Path;
-import io.skep.wire.ProbePlan;
 import io.skep.network.service.ProxyBackend;
+import io.skep.network.service.ProxyTargets;
+import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Kind;
+import io.skep.wire.BackendFailure.Source;
+import io.skep.wire.DeclaredPort;
+import io.skep.wire.ProbePlan;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyRoute;
-import io.skep.network.service.ProxyTargets;
-import java.util.concurrent.Semaphore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import io.skep.wire.BackendFailure.Source;
-import java.util.function.Supplier;
 import java.util.TreeMap;
-import io.skep.wire.BackendFailure.Kind;
-import io.skep.wire.DeclaredPort;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs this node's {@link ProbePlan}, and keeps the list of what fails. The list has at most {@value #FAILURES_MAX}
@@ -75,8 +75,12 @@ final class BackendMonitor implements AutoCloseable {
      * @param devices returns the address for the name in a device's URL
      * @param firewall whether this host's rules block a port
      */
-    BackendMonitor(Path directory, Supplier<Map<ProxyBackend, ProxyTargets>> mesh, Function<String, Optional<String>> devices, IntPredicate firewall) {
- this.firewall = firewall;
+    BackendMonitor(
+            Path directory,
+            Supplier<Map<ProxyBackend, ProxyTargets>> mesh,
+            Function<String, Optional<String>> devices,
+            IntPredicate firewall) {
+        this.firewall = firewall;
         this.traffic = new ClientTraffic(directory);
         this.mesh = mesh;
         this.devices = devices;
@@ -164,19 +168,23 @@ final class BackendMonitor implements AutoCloseable {
         for (ProxyRoute route : config.getRoutesList()) {
             if (route.hasProbe() && RouteMap.isValid(route)) {
                 keys.add(RouteMap.key(route));
-                routes.computeIfAbsent(RouteMap.key(route), _ -> new RouteWatch(route)).update(route);
+                routes.computeIfAbsent(RouteMap.key(route), _ -> new RouteWatch(route))
+                        .update(route);
             }
         }
         routes.keySet().retainAll(keys);
     }
 
     private void retainListeners(List<ProbePlan.Proxy> wanted) {
-        listeners.values().stream().filter(each -> !wanted.contains(each.proxy())).forEach(each -> each.client().close());
+        listeners.values().stream()
+                .filter(each -> !wanted.contains(each.proxy()))
+                .forEach(each -> each.client().close());
         listeners.keySet().retainAll(wanted);
     }
 
     private Listener listener(ProbePlan.Proxy proxy) {
-        BackendFailure.Builder subject = BackendFailure.newBuilder().setSource(Source.LISTENER).setViaNodeId(proxy.getNodeId());
+        BackendFailure.Builder subject =
+                BackendFailure.newBuilder().setSource(Source.LISTENER).setViaNodeId(proxy.getNodeId());
         return new Listener(
                 proxy,
                 new ProbeClient(proxy.getAddress(), () -> watched.config()),
@@ -185,23 +193,37 @@ final class BackendMonitor implements AutoCloseable {
     }
 
     private void probeProxies(ProbePlan current, Watched latest, long now) throws InterruptedException {
-        retainListeners(listeners.containsKey(current.getPeer()) ? List.of(current.getSelf(), current.getPeer()) : List.of());
+        retainListeners(
+                listeners.containsKey(current.getPeer()) ? List.of(current.getSelf(), current.getPeer()) : List.of());
         Listener self = listeners.computeIfAbsent(current.getSelf(), this::listener);
         Listener peer = listeners.computeIfAbsent(current.getPeer(), this::listener);
         int httpPort = applied.getSettings().getHttpPort();
         int httpsPort = applied.getSettings().getHttpsPort();
         IntPredicate blocked = peer.equals(self) ? firewall : _ -> false;
         ProbeResult dropped = ProbeResult.failed(Kind.NO_CONNECTION);
-        peer.https().startIfDue(now, permits, () -> blocked.test(httpsPort) ? dropped : peer.client().handshake());
-        peer.http().startIfDue(now, permits, () -> blocked.test(httpPort) ? dropped : ProbeConnection.knock(peer.proxy().getAddress(), httpPort));
+        peer.https()
+                .startIfDue(
+                        now,
+                        permits,
+                        () -> blocked.test(httpsPort) ? dropped : peer.client().handshake());
+        peer.http()
+                .startIfDue(
+                        now,
+                        permits,
+                        () -> blocked.test(httpPort)
+                                ? dropped
+                                : ProbeConnection.knock(peer.proxy().getAddress(), httpPort));
 
         // A firewall between the nodes must not hide the applications' own failures.
         boolean alone = peer.equals(self) || peer.isUnreachable();
         boolean covered = peer.proxy().getCovered();
         RouteWatch.Via own = new RouteWatch.Via(self.proxy().getNodeId(), self.client(), alone && covered, true);
-        List<RouteWatch.Via> requests = alone ? List.of(own) : List.of(own, new RouteWatch.Via(peer.proxy().getNodeId(), peer.client(), covered, false));
+        List<RouteWatch.Via> requests = alone
+                ? List.of(own)
+                : List.of(own, new RouteWatch.Via(peer.proxy().getNodeId(), peer.client(), covered, false));
         // HAProxy cannot connect without a request, so each node does that in place of its own proxy.
-        List<RouteWatch.Via> connections = List.of(new RouteWatch.Via(own.nodeId(), self.client(), self.proxy().getCovered(), true));
+        List<RouteWatch.Via> connections = List.of(
+                new RouteWatch.Via(own.nodeId(), self.client(), self.proxy().getCovered(), true));
 
         sampleTraffic(now);
         Map<ProxyBackend, ProxyTargets> targets = latest.backends().isEmpty() ? Map.of() : mesh.get();
@@ -211,14 +233,19 @@ final class BackendMonitor implements AutoCloseable {
             ProxyBackend backend = latest.backends().get(RouteBackends.id(route));
             ProxyTargets tasks = backend == null ? null : targets.get(backend);
             watch.observe(tasks, traffic);
-            watch.step(now, permits, watch.onlyConnects() ? connections : requests, traffic.isServed(each.getKey()),
+            watch.step(
+                    now,
+                    permits,
+                    watch.onlyConnects() ? connections : requests,
+                    traffic.isServed(each.getKey()),
                     () -> backend == null || tasks == null ? knock(route) : knock(backend, tasks, httpsPort));
         }
     }
 
     private void sampleTraffic(long now) {
         try {
-            traffic.sample(now, key -> routes.containsKey(key) && routes.get(key).onlyConnects());
+            traffic.sample(
+                    now, key -> routes.containsKey(key) && routes.get(key).onlyConnects());
         } catch (IOException e) {
             // HAProxy's own failures are a node condition.
             LOG.debug("proxy: failed to read the counters: {}", e.toString());

@@ -1,12 +1,12 @@
 package io.skep.proxy;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.io.IOException;
 import java.util.Map;
-import java.nio.file.Path;
-import java.util.function.Predicate;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Finds the routes whose clients have trouble at this node's proxy, from the stick tables of {@code haproxy.cfg}. That
@@ -73,7 +73,8 @@ final class ClientTraffic {
                 served.add(key);
                 streaks.remove(key);
             } else if (errors || (unanswered && hangsCount.test(key))) {
-                streaks.merge(key, new Streak(now, now, 1), (old, _) -> new Streak(old.first(), now, old.samples() + 1));
+                streaks.merge(
+                        key, new Streak(now, now, 1), (old, _) -> new Streak(old.first(), now, old.samples() + 1));
             }
         });
         totals = latest;
@@ -82,8 +83,12 @@ final class ClientTraffic {
 
     private Map<String, Row> read(String table) throws IOException {
         Map<String, Row> rows = new HashMap<>();
-        api.tableText(table).lines().filter(line -> line.contains(" gpc0=")).forEach(line ->
-                rows.put(field(line, " key="), new Row(number(line, " conn_cnt=") - number(line, " conn_cur="), number(line, " gpc0="))));
+        api.tableText(table)
+                .lines()
+                .filter(line -> line.contains(" gpc0="))
+                .forEach(line -> rows.put(
+                        field(line, " key="),
+                        new Row(number(line, " conn_cnt=") - number(line, " conn_cur="), number(line, " gpc0="))));
         return rows;
     }
 
@@ -110,7 +115,9 @@ final class ClientTraffic {
     /** Returns whether requests have failed for a while, and none has succeeded. */
     boolean keepsFailing(String key) {
         Streak streak = streaks.get(key);
-        return streak != null && streak.samples() >= SAMPLES_MIN && streak.last() - streak.first() >= ProbeSeries.LASTING;
+        return streak != null
+                && streak.samples() >= SAMPLES_MIN
+                && streak.last() - streak.first() >= ProbeSeries.LASTING;
     }
 
     /** Forgets the errors of an outage that has ended. */

@@ -1,6 +1,5 @@
 package io.skep.proxy;
 
-import java.util.Optional;
 import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
 import io.skep.wire.ProxyConfig;
@@ -16,6 +15,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;

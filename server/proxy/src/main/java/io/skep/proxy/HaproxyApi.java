@@ -27,7 +27,6 @@ final class HaproxyApi {
     private static final Pattern MAP_FILE = Pattern.compile("(?m)^-?[0-9]+ \\(([^)]+)\\)");
     private static final Pattern STREAM = Pattern.compile("(?m)^(0x[0-9a-f]+): \\[[^]]*] id=([0-9]+) ");
 
-
     /** HAProxy has responded with an error. */
     static final class RejectedException extends IOException {
         private static final long serialVersionUID = 1;

@@ -1,6 +1,5 @@
 package io.skep.proxy;
 
-import io.skep.wire.ProbePlan;
 import io.skep.certs.PrivateFiles;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
@@ -12,6 +11,7 @@ import io.skep.network.service.ProxyBackend;
 import io.skep.network.service.ProxyTargets;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.LoginUse;
+import io.skep.wire.ProbePlan;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyLogins;
 import io.skep.wire.ProxyRoute;

@@ -1,13 +1,13 @@
 package io.skep.proxy;
 
-import java.time.Duration;
-import io.skep.common.network.FirewallAdvice;
 import io.skep.common.firewall.InputRules;
+import io.skep.common.network.FirewallAdvice;
+import io.skep.linux.SearchPath;
 import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.jspecify.annotations.Nullable;
-import io.skep.linux.SearchPath;
 
 /** Stands in for another node's probe where there is none: a firewall admits a host's own connections. Thread-safe. */
 final class OwnFirewall {

@@ -1,12 +1,11 @@
 package io.skep.proxy;
 
 import io.skep.wire.BackendFailure;
-import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.Set;
 import io.skep.wire.BackendFailure.Source;
-import io.skep.wire.BackendFailure.Kind;
 import io.skep.wire.DeclaredPort;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
 
 /** Probes a published port that is declared to be HTTP. Only one thread at a time may call it. */
 final class PortWatch {
@@ -22,15 +21,23 @@ final class PortWatch {
 
     PortWatch(DeclaredPort port) {
         this.port = port;
-        this.runner = new ProbeRunner(BackendFailure.newBuilder().setSource(Source.PORT).setServiceId(port.getServiceId()).setPort(port.getTargetPort()).setViaNodeId(port.getNodeId()));
+        this.runner = new ProbeRunner(BackendFailure.newBuilder()
+                .setSource(Source.PORT)
+                .setServiceId(port.getServiceId())
+                .setPort(port.getTargetPort())
+                .setViaNodeId(port.getNodeId()));
     }
 
     void step(long now, Semaphore permits) throws InterruptedException {
-        runner.startIfDue(now, permits, () -> now < quietUntil ? ProbeConnection.knock(port.getAddress(), port.getPort()) : request(now));
+        runner.startIfDue(
+                now,
+                permits,
+                () -> now < quietUntil ? ProbeConnection.knock(port.getAddress(), port.getPort()) : request(now));
     }
 
     private ProbeResult request(long now) {
-        ProbeResult result = ProbeConnection.request(port.getAddress(), port.getPort(), port.getProbe().getPath());
+        ProbeResult result = ProbeConnection.request(
+                port.getAddress(), port.getPort(), port.getProbe().getPath());
         if (result.failure() == null) {
             hasPassed = true;
         }

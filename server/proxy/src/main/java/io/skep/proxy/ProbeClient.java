@@ -1,29 +1,29 @@
 package io.skep.proxy;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.Base64;
-import java.util.concurrent.BlockingDeque;
-import java.security.cert.CertificateException;
-import java.time.Duration;
-import java.security.GeneralSecurityException;
-import java.io.IOException;
-import java.util.concurrent.LinkedBlockingDeque;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
+import io.skep.wire.BackendFailure.Kind;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyRoute;
+import io.skep.wire.ServedCertificate;
+import java.io.IOException;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
-import io.skep.wire.ServedCertificate;
-import java.net.Socket;
-import java.util.function.Supplier;
 import javax.net.ssl.TrustManager;
-import java.security.cert.X509Certificate;
 import javax.net.ssl.X509TrustManager;
-import io.skep.wire.BackendFailure.Kind;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends probes to one node's proxy, as {@code probe.cfg} expects them. All routes share a few connections, because a
@@ -35,7 +35,8 @@ final class ProbeClient implements AutoCloseable {
     private static final int IDLE_MAX = 16;
 
     /** The proxy waits for a connection, for the head of the response, and for its body. */
-    private static final Duration TIMEOUT = ProbeConnection.RESPONSE_TIMEOUT.multipliedBy(2).plusSeconds(10);
+    private static final Duration TIMEOUT =
+            ProbeConnection.RESPONSE_TIMEOUT.multipliedBy(2).plusSeconds(10);
 
     private final String address;
     private final Supplier<ProxyConfig> config;
@@ -59,7 +60,8 @@ final class ProbeClient implements AutoCloseable {
             return ProbeConnection.knock(address, current.getSettings().getHttpsPort());
         }
         try {
-            Socket socket = ProbeConnection.connect(address, current.getSettings().getHttpsPort());
+            Socket socket =
+                    ProbeConnection.connect(address, current.getSettings().getHttpsPort());
             try {
                 ProbeConnection connection = secure(socket, current);
                 // Older connections may have died silently.
@@ -80,8 +82,10 @@ final class ProbeClient implements AutoCloseable {
      * @param onlyIfIdle whether the proxy should skip the request while its clients get good responses
      * @return null if the proxy has skipped it, does not know the route yet, or cannot be reached
      */
-    @Nullable ProbeResult probe(ProxyRoute route, boolean onlyIfIdle, boolean grpc) {
-        String header = "Skep-Probe: " + config.get().getProbeKey() + "|" + (onlyIfIdle ? "idle" : "always") + (grpc ? ",grpc|" : "|") + RouteMap.key(route);
+    @Nullable
+    ProbeResult probe(ProxyRoute route, boolean onlyIfIdle, boolean grpc) {
+        String header = "Skep-Probe: " + config.get().getProbeKey() + "|" + (onlyIfIdle ? "idle" : "always")
+                + (grpc ? ",grpc|" : "|") + RouteMap.key(route);
         ProbeConnection reused = idle.pollFirst();
         try {
             if (reused != null) {
@@ -104,7 +108,10 @@ final class ProbeClient implements AutoCloseable {
             ProbeConnection.Head head = connection.get("skep-probe", "/", header, TIMEOUT);
             reusable = connection.finish(head);
             ProbeResult result = result(head);
-            return result == null ? null : new ProbeResult(result.failure(), result.status(), head.headers().containsKey("skep-clients"));
+            return result == null
+                    ? null
+                    : new ProbeResult(
+                            result.failure(), result.status(), head.headers().containsKey("skep-clients"));
         } finally {
             if (reusable) {
                 release(connection);
@@ -117,7 +124,9 @@ final class ProbeClient implements AutoCloseable {
     private static @Nullable ProbeResult result(ProbeConnection.Head head) {
         String answer = head.headers().get("skep-probe");
         if (answer != null) {
-            return answer.equals("tls") ? new ProbeResult(Kind.TLS, 400, false) : ProbeResult.of(Integer.parseInt(answer));
+            return answer.equals("tls")
+                    ? new ProbeResult(Kind.TLS, 400, false)
+                    : ProbeResult.of(Integer.parseInt(answer));
         }
         return switch (head.status()) {
             case 502 -> ProbeResult.failed(Kind.INVALID_RESPONSE);
@@ -130,13 +139,15 @@ final class ProbeClient implements AutoCloseable {
     private ProbeConnection open() throws IOException {
         ProxyConfig current = config.get();
         return current.getCertificatesCount() == 0
-                ? new ProbeConnection(ProbeConnection.connect(address, current.getSettings().getHttpPort()))
+                ? new ProbeConnection(
+                        ProbeConnection.connect(address, current.getSettings().getHttpPort()))
                 : secure(ProbeConnection.connect(address, current.getSettings().getHttpsPort()), current);
     }
 
     private ProbeConnection secure(Socket socket, ProxyConfig current) throws IOException {
         try {
-            ServedCertificate certificate = current.getCertificates(Math.floorMod(handshakeFailures.get(), current.getCertificatesCount()));
+            ServedCertificate certificate =
+                    current.getCertificates(Math.floorMod(handshakeFailures.get(), current.getCertificatesCount()));
             String name = ProbeRenderer.example(certificate.getNames(0));
             SSLSocket tls = (SSLSocket) factory().createSocket(socket, name, socket.getPort(), true);
             SSLParameters parameters = tls.getSSLParameters();
@@ -192,7 +203,8 @@ final class ProbeClient implements AutoCloseable {
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
             String leaf = Base64.getEncoder().encodeToString(chain[0].getEncoded());
-            if (config.get().getCertificatesList().stream().noneMatch(each -> each.getChainPem().replaceAll("\\s", "").contains(leaf))) {
+            if (config.get().getCertificatesList().stream()
+                    .noneMatch(each -> each.getChainPem().replaceAll("\\s", "").contains(leaf))) {
                 throw new CertificateException("the certificate is not one of the proxy's");
             }
         }

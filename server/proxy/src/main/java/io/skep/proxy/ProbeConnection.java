@@ -1,20 +1,20 @@
 package io.skep.proxy;
 
-import java.time.Duration;
 import java.io.EOFException;
-import java.util.HashMap;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.net.ProtocolException;
-import java.net.Socket;
-import java.net.SocketTimeoutException;
-import java.nio.charset.StandardCharsets;
-import java.net.Proxy;
 
 /** An HTTP/1.1 connection that reads only the heads of responses, within limits of size and time. Not thread-safe. */
 final class ProbeConnection implements AutoCloseable {
@@ -70,7 +70,8 @@ final class ProbeConnection implements AutoCloseable {
         try (ProbeConnection connection = new ProbeConnection(connect(address, port))) {
             String host = (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
             try {
-                Head head = connection.get(host, path, "User-Agent: Skep-Probe\r\nAccept: */*\r\nConnection: close", RESPONSE_TIMEOUT);
+                Head head = connection.get(
+                        host, path, "User-Agent: Skep-Probe\r\nAccept: */*\r\nConnection: close", RESPONSE_TIMEOUT);
                 connection.drain();
                 return ProbeResult.of(head.status());
             } catch (IOException e) {
@@ -84,7 +85,9 @@ final class ProbeConnection implements AutoCloseable {
     Head get(String host, String path, String headers, Duration timeout) throws IOException {
         received = 0;
         deadlineNanos = System.nanoTime() + timeout.toNanos();
-        socket.getOutputStream().write(("GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\n" + headers + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+        socket.getOutputStream()
+                .write(("GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\n" + headers + "\r\n\r\n")
+                        .getBytes(StandardCharsets.US_ASCII));
         Head head = readHead();
         while (head.status() < 200 && head.status() != 101) {
             head = readHead();
@@ -101,7 +104,9 @@ final class ProbeConnection implements AutoCloseable {
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             int colon = line.indexOf(':');
             if (colon > 0) {
-                headers.put(line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).strip());
+                headers.put(
+                        line.substring(0, colon).toLowerCase(Locale.ROOT),
+                        line.substring(colon + 1).strip());
             }
         }
         return new Head(Integer.parseInt(status.group(1)), headers);
@@ -110,7 +115,8 @@ final class ProbeConnection implements AutoCloseable {
     /** Skips the body of a response, and returns whether the connection can take another request. */
     boolean finish(Head head) throws IOException {
         String length = head.status() == 204 ? "0" : head.headers().getOrDefault("content-length", "");
-        if (head.headers().containsKey("connection") || !SHORT_LENGTH.matcher(length).matches()) {
+        if (head.headers().containsKey("connection")
+                || !SHORT_LENGTH.matcher(length).matches()) {
             return false;
         }
         int left = Integer.parseInt(length);

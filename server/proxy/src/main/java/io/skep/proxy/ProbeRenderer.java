@@ -1,13 +1,13 @@
 package io.skep.proxy;
 
 import io.skep.common.Digests;
+import io.skep.common.network.ProxySyntax;
+import io.skep.wire.ProxyConfig;
+import io.skep.wire.ProxyRoute;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
-import io.skep.wire.ProxyConfig;
-import io.skep.wire.ProxyRoute;
-import io.skep.common.network.ProxySyntax;
-import java.nio.charset.StandardCharsets;
 
 /** Renders the rules for probes. {@code probes.map} maps a route's key to the {@code HOST|PATH} of its request. */
 final class ProbeRenderer {
@@ -18,13 +18,20 @@ final class ProbeRenderer {
     static void addTo(HaproxyDraft draft, ProxyConfig config) {
         Map<String, String> requests = new HashMap<>();
         for (ProxyRoute route : config.getRoutesList()) {
-            if (RouteMap.isValid(route) && ProxySyntax.isProbePath(route.getProbe().getPath())) {
-                requests.put(RouteMap.key(route), example(route.getHost()) + "|" + route.getProbe().getPath());
+            if (RouteMap.isValid(route)
+                    && ProxySyntax.isProbePath(route.getProbe().getPath())) {
+                requests.put(
+                        RouteMap.key(route),
+                        example(route.getHost()) + "|" + route.getProbe().getPath());
             }
         }
         // The time that the lookup of a hash takes says nothing about the key.
         byte[] hash = Digests.sha256().digest(config.getProbeKey().getBytes(StandardCharsets.UTF_8));
-        draft.map("probe-key.map", config.getProbeKey().isEmpty() ? Map.of() : Map.of(HexFormat.of().withUpperCase().formatHex(hash), "key"));
+        draft.map(
+                "probe-key.map",
+                config.getProbeKey().isEmpty()
+                        ? Map.of()
+                        : Map.of(HexFormat.of().withUpperCase().formatHex(hash), "key"));
         draft.map("probes.map", requests);
         draft.add(HaproxyDraft.Section.LISTENERS, RULES);
     }

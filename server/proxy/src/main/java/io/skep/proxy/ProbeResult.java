@@ -1,11 +1,11 @@
 package io.skep.proxy;
 
-import io.skep.wire.RouteProbe;
-import java.net.ConnectException;
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
-import java.net.SocketTimeoutException;
 import io.skep.wire.BackendFailure.Kind;
+import io.skep.wire.RouteProbe;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The outcome of one probe.
@@ -23,7 +23,8 @@ record ProbeResult(@Nullable Kind failure, int status, boolean clientsServed) {
 
     /** With 501 and 505, a working server declines the request. */
     static ProbeResult of(int status) {
-        return new ProbeResult(status >= 500 && status != 501 && status != 505 ? Kind.ERROR_STATUS : null, status, false);
+        return new ProbeResult(
+                status >= 500 && status != 501 && status != 505 ? Kind.ERROR_STATUS : null, status, false);
     }
 
     static ProbeResult notConnected(IOException cause) {
@@ -34,7 +35,9 @@ record ProbeResult(@Nullable Kind failure, int status, boolean clientsServed) {
         return failed(cause instanceof SocketTimeoutException ? Kind.NO_RESPONSE : Kind.INVALID_RESPONSE);
     }
 
-    /** Returns whether a working application may fail like this, as with a long poll, or an API without a start page. */
+    /**
+     * Returns whether a working application may fail like this, as with a long poll, or an API without a start page.
+     */
     boolean mayBeNormal(RouteProbe probe) {
         return !probe.getChosen() && (failure == Kind.NO_RESPONSE || failure == Kind.INVALID_RESPONSE || status == 500);
     }

@@ -2,13 +2,13 @@ package io.skep.proxy;
 
 import io.skep.wire.BackendFailure;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.concurrent.Semaphore;
-import java.util.function.Supplier;
 
 /**
  * Repeats one probe in the background, one at a time, and feeds its {@link ProbeSeries}.
@@ -73,6 +73,7 @@ final class ProbeRunner {
     }
 
     synchronized Optional<BackendFailure> failure(Predicate<ProbeResult> mayBeNormal) {
-        return Optional.ofNullable(series.failure(mayBeNormal)).map(failure -> subject.toBuilder().mergeFrom(failure).build());
+        return Optional.ofNullable(series.failure(mayBeNormal))
+                .map(failure -> subject.toBuilder().mergeFrom(failure).build());
     }
 }

@@ -2,9 +2,9 @@ package io.skep.proxy;
 
 import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Doubt;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
 import io.skep.wire.BackendFailure.Kind;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from the results of one repeated probe when the next is due, and whether it fails. A report stays the same
@@ -90,12 +90,14 @@ final class ProbeSeries {
      *
      * @param mayBeNormal whether a working application could give a result
      */
-    @Nullable BackendFailure failure(Predicate<ProbeResult> mayBeNormal) {
+    @Nullable
+    BackendFailure failure(Predicate<ProbeResult> mayBeNormal) {
         ProbeResult result = lasting == null ? intermittent : lasting;
         if (result == null || result.failure() == null) {
             return null;
         }
-        BackendFailure.Builder failure = BackendFailure.newBuilder().setKind(result.failure()).setStatus(result.status());
+        BackendFailure.Builder failure =
+                BackendFailure.newBuilder().setKind(result.failure()).setStatus(result.status());
         if (lasting == null) {
             failure.setDoubt(Doubt.INTERMITTENT);
         } else if (disputed) {

@@ -1,18 +1,18 @@
 package io.skep.proxy;
 
-import io.skep.wire.BackendFailure;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.skep.wire.ProxyRoute;
 import io.skep.common.network.ProxySyntax;
 import io.skep.network.service.ProxyTargets;
-import java.util.concurrent.Semaphore;
-import io.skep.wire.BackendFailure.Source;
-import java.util.function.Supplier;
-import java.util.TreeMap;
+import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Kind;
+import io.skep.wire.BackendFailure.Source;
+import io.skep.wire.ProxyRoute;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Probes one route: regularly through one proxy, and through this node's own after its clients' errors. Only one thread
@@ -92,11 +92,14 @@ final class RouteWatch {
      * @param served whether this node's clients have just got good responses
      * @param knock tests whether the backend accepts this node's connections; null if that is unknown
      */
-    void step(long now, Semaphore permits, List<Via> vias, boolean served, Supplier<@Nullable ProbeResult> knock) throws InterruptedException {
-        runners.keySet().removeIf(id -> vias.stream().noneMatch(via -> via.nodeId().equals(id)));
+    void step(long now, Semaphore permits, List<Via> vias, boolean served, Supplier<@Nullable ProbeResult> knock)
+            throws InterruptedException {
+        runners.keySet()
+                .removeIf(id -> vias.stream().noneMatch(via -> via.nodeId().equals(id)));
         ProxyRoute current = route;
         for (Via via : vias) {
-            ProbeRunner runner = runners.computeIfAbsent(via.nodeId(), id -> new ProbeRunner(subject(Source.ROUTE).setViaNodeId(id)));
+            ProbeRunner runner = runners.computeIfAbsent(
+                    via.nodeId(), id -> new ProbeRunner(subject(Source.ROUTE).setViaNodeId(id)));
             boolean suspect = runner.isSuspect() || (via.own() && triggered);
             if (suspect || via.regular()) {
                 runner.startIfDue(now, permits, () -> {
@@ -112,7 +115,8 @@ final class RouteWatch {
         }
     }
 
-    private @Nullable ProbeResult request(ProbeClient client, ProxyRoute current, boolean onlyIfIdle, Supplier<@Nullable ProbeResult> knock) {
+    private @Nullable ProbeResult request(
+            ProbeClient client, ProxyRoute current, boolean onlyIfIdle, Supplier<@Nullable ProbeResult> knock) {
         boolean triedGrpc = grpc;
         ProbeResult result = client.probe(current, onlyIfIdle, triedGrpc);
         if (result != null && result.failure() == Kind.NO_CONNECTION) {
@@ -132,19 +136,26 @@ final class RouteWatch {
         return result;
     }
 
-    /** HAProxy 2.4 does not say why it has failed to connect. If the port is open, TLS has failed, or that node's path. */
+    /**
+     * HAProxy 2.4 does not say why it has failed to connect. If the port is open, TLS has failed, or that node's path.
+     */
     private static ProbeResult cause(ProxyRoute route, @Nullable ProbeResult knocked) {
         if (knocked != null && knocked.failure() != null) {
             return knocked;
         }
-        return ProbeResult.failed(knocked != null && route.getOptions().hasTls() ? Kind.INVALID_RESPONSE : Kind.NO_CONNECTION);
+        return ProbeResult.failed(
+                knocked != null && route.getOptions().hasTls() ? Kind.INVALID_RESPONSE : Kind.NO_CONNECTION);
     }
 
     void addFailures(List<BackendFailure> failures) {
         for (ProbeRunner runner : runners.values()) {
-            runner.failure(this::mayBeNormal).ifPresent(failure -> failures.add(failure.toBuilder()
-                    .setMaybeStarting(failure.getKind() == Kind.REFUSED && !route.getDirect() && !hasPassed && !clientsHaveFailed)
-                    .build()));
+            runner.failure(this::mayBeNormal)
+                    .ifPresent(failure -> failures.add(failure.toBuilder()
+                            .setMaybeStarting(failure.getKind() == Kind.REFUSED
+                                    && !route.getDirect()
+                                    && !hasPassed
+                                    && !clientsHaveFailed)
+                            .build()));
         }
         if (clientsKeepFailing) {
             failures.add(subject(Source.CLIENTS).build());
@@ -153,8 +164,10 @@ final class RouteWatch {
 
     /** The application behind a wildcard does not know the name that a probe makes up. */
     private boolean mayBeNormal(ProbeResult result) {
-        return !hasPassed && !clientsConfirm
-                && (result.mayBeNormal(route.getProbe()) || (ProxySyntax.isWildcard(route.getHost()) && result.failure() == Kind.ERROR_STATUS));
+        return !hasPassed
+                && !clientsConfirm
+                && (result.mayBeNormal(route.getProbe())
+                        || (ProxySyntax.isWildcard(route.getHost()) && result.failure() == Kind.ERROR_STATUS));
     }
 
     private BackendFailure.Builder subject(Source source) {

@@ -1,22 +1,23 @@
 package io.skep.proxy;
 
-import org.junit.jupiter.api.AfterEach;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.time.Duration;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import java.nio.file.Path;
-import io.skep.wire.ProbePlan;
-import io.skep.wire.ProxyRoute;
-import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import static io.skep.proxy.ProbeLab.HANG;
 import static io.skep.proxy.ProbeLab.OK;
 import static io.skep.proxy.ProbeLab.response;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.wire.ProbePlan;
+import io.skep.wire.ProxyRoute;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Probes through real HAProxy, in virtual time. */
 @Timeout(120)
@@ -45,7 +46,9 @@ class BackendMonitorTest {
             lab.monitor.settle();
         }
         return lab.monitor.failures().stream()
-                .map(each -> (each.getServiceId() + " " + each.getSource() + " " + each.getKind() + " " + each.getDoubt()).strip())
+                .map(each -> (each.getServiceId() + " " + each.getSource() + " " + each.getKind() + " "
+                                + each.getDoubt())
+                        .strip())
                 .toList();
     }
 
@@ -80,10 +83,16 @@ class BackendMonitorTest {
         lab.route("starting", response("503 Service Unavailable", "starting"));
         lab.start();
         assertThat(after(30)).isEmpty();
-        assertThat(after(5)).containsExactly(
-                "alert ROUTE INVALID_RESPONSE NEVER_PASSED", "buggy ROUTE ERROR_STATUS NEVER_PASSED", "chosen ROUTE ERROR_STATUS NONE",
-                "closing ROUTE INVALID_RESPONSE NEVER_PASSED", "go ROUTE TLS NONE", "nginx ROUTE TLS NONE",
-                "refusing ROUTE REFUSED NONE", "starting ROUTE ERROR_STATUS NONE");
+        assertThat(after(5))
+                .containsExactly(
+                        "alert ROUTE INVALID_RESPONSE NEVER_PASSED",
+                        "buggy ROUTE ERROR_STATUS NEVER_PASSED",
+                        "chosen ROUTE ERROR_STATUS NONE",
+                        "closing ROUTE INVALID_RESPONSE NEVER_PASSED",
+                        "go ROUTE TLS NONE",
+                        "nginx ROUTE TLS NONE",
+                        "refusing ROUTE REFUSED NONE",
+                        "starting ROUTE ERROR_STATUS NONE");
         reports.set(0);
         assertThat(after(60)).hasSize(8);
         assertThat(reports).hasValue(0);
@@ -96,7 +105,8 @@ class BackendMonitorTest {
         lab.route("hung", HANG);
         lab.route("stalled", "HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\nstart" + HANG);
         lab.start(Duration.ofMillis(300));
-        assertThat(after(15)).containsExactly("hung ROUTE NO_RESPONSE NEVER_PASSED", "stalled ROUTE NO_RESPONSE NEVER_PASSED");
+        assertThat(after(15))
+                .containsExactly("hung ROUTE NO_RESPONSE NEVER_PASSED", "stalled ROUTE NO_RESPONSE NEVER_PASSED");
     }
 
     @Test
@@ -106,19 +116,31 @@ class BackendMonitorTest {
         route.getProbeBuilder().setPath("/health?full=1");
         lab.start();
         String header = "Skep-Probe: " + ProbeLab.KEY + "|always|app.lab.home/";
-        assertThat(lab.curl("app", "/", "-H", "Skep-Probe: wrong|always|app.lab.home/")).startsWith("HTTP/1.1 403");
-        assertThat(lab.curl("app", "/", "-H", "Skep-Probe: |always|app.lab.home/")).startsWith("HTTP/1.1 403");
+        assertThat(lab.curl("app", "/", "-H", "Skep-Probe: wrong|always|app.lab.home/"))
+                .startsWith("HTTP/1.1 403");
+        assertThat(lab.curl("app", "/", "-H", "Skep-Probe: |always|app.lab.home/"))
+                .startsWith("HTTP/1.1 403");
         assertThat(lab.curl("app", "/", "-H", header, "-XDELETE")).startsWith("HTTP/1.1 400");
         assertThat(lab.curl("app", "/", "-H", header, "-XGET", "-dbody")).startsWith("HTTP/1.1 400");
         assertThat(lab.curl("app", "/", "-H", header + "admin/")).startsWith("HTTP/1.1 204");
-        assertThat(lab.curl("app", "/", "-H", header.replace("app.lab.home/", ""))).startsWith("HTTP/1.1 204");
+        assertThat(lab.curl("app", "/", "-H", header.replace("app.lab.home/", "")))
+                .startsWith("HTTP/1.1 204");
         assertThat(lab.requests).isEmpty();
 
         assertThat(lab.curl("app", "/admin?delete", "-H", header, "-H", "Remote-User: carla", "-bsession=1"))
-                .contains("skep-probe: 200").doesNotContain("private");
-        assertThat(lab.requests.remove().lines()).containsExactlyInAnyOrder(
-                "GET /health?full=1 HTTP/1.1", "host: app.lab.home", "user-agent: Skep-Probe", "accept: */*",
-                "x-forwarded-for: 127.0.0.1", "x-real-ip: 127.0.0.1", "x-forwarded-host: app.lab.home", "x-forwarded-proto: https", "connection: close");
+                .contains("skep-probe: 200")
+                .doesNotContain("private");
+        assertThat(lab.requests.remove().lines())
+                .containsExactlyInAnyOrder(
+                        "GET /health?full=1 HTTP/1.1",
+                        "host: app.lab.home",
+                        "user-agent: Skep-Probe",
+                        "accept: */*",
+                        "x-forwarded-for: 127.0.0.1",
+                        "x-real-ip: 127.0.0.1",
+                        "x-forwarded-host: app.lab.home",
+                        "x-forwarded-proto: https",
+                        "connection: close");
         assertThat(after(5)).isEmpty();
         lab.responses.put("app", BUG);
         assertThat(after(50)).containsExactly("app ROUTE ERROR_STATUS NONE");
@@ -139,8 +161,10 @@ class BackendMonitorTest {
             var _ = after(10);
         }
         assertThat(after(0)).containsExactly("odd ROUTE ERROR_STATUS CLIENTS_SERVED", "picky CLIENTS UNKNOWN NONE");
-        assertThat(lab.requests).filteredOn(head -> head.contains("Skep-Probe"))
-                .noneMatch(head -> head.contains("busy")).anyMatch(head -> head.contains("picky"));
+        assertThat(lab.requests)
+                .filteredOn(head -> head.contains("Skep-Probe"))
+                .noneMatch(head -> head.contains("busy"))
+                .anyMatch(head -> head.contains("picky"));
         assertThat(after(75)).containsExactly("odd ROUTE ERROR_STATUS CLIENTS_SERVED");
     }
 
@@ -170,7 +194,11 @@ class BackendMonitorTest {
 
     @Test
     void aDeviceGetsOnlyAConnection() throws Exception {
-        lab.route("nas", OK).setServiceId("").setUrl("http://127.0.0.1").getProbeBuilder().clearPath();
+        lab.route("nas", OK)
+                .setServiceId("")
+                .setUrl("http://127.0.0.1")
+                .getProbeBuilder()
+                .clearPath();
         lab.start();
         assertThat(after(5)).isEmpty();
         assertThat(lab.requests.take()).isEmpty();
@@ -185,7 +213,9 @@ class BackendMonitorTest {
         lab.route("app", response("502 Bad Gateway", "down"));
         lab.start();
         var _ = after(75);
-        assertThat(lab.monitor.failures()).extracting(each -> each.getSource() + " " + each.getViaNodeId()).containsOnly("LISTENER elm", "ROUTE oak");
+        assertThat(lab.monitor.failures())
+                .extracting(each -> each.getSource() + " " + each.getViaNodeId())
+                .containsOnly("LISTENER elm", "ROUTE oak");
     }
 
     @Test
@@ -199,7 +229,12 @@ class BackendMonitorTest {
     @Test
     void aDeclaredPortThatDeniesIsRarelyRequested() throws Exception {
         ProbePlan.Builder withPort = plan.toBuilder();
-        withPort.addPortsBuilder().setServiceId("app").setAddress("127.0.0.1").setPort(lab.application.getLocalPort()).getProbeBuilder().setPath("/");
+        withPort.addPortsBuilder()
+                .setServiceId("app")
+                .setAddress("127.0.0.1")
+                .setPort(lab.application.getLocalPort())
+                .getProbeBuilder()
+                .setPath("/");
         plan = withPort.build();
         lab.responses.put("/", OK);
         assertThat(after(5)).isEmpty();

@@ -1,15 +1,15 @@
 package io.skep.common.firewall;
 
-import java.util.ArrayList;
-import java.nio.file.Files;
-import java.io.IOException;
 import io.skep.common.JsonTree;
 import io.skep.common.JsonView;
-import java.util.List;
-import java.nio.file.Path;
-import java.util.function.Predicate;
-import java.nio.charset.StandardCharsets;
 import io.skep.common.network.FirewallAdvice.Port;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
 
 /** The rules of nftables and iptables for this host's inbound connections. */
 public final class InputRules {
@@ -35,7 +35,9 @@ public final class InputRules {
             firewall.addIptables("iptables-nft");
         }
         // iptables-legacy would load its kernel modules and create its tables just to list them.
-        if (Files.exists(LEGACY_TABLES) && Files.readString(LEGACY_TABLES).contains("filter") && installed.test("iptables-legacy")) {
+        if (Files.exists(LEGACY_TABLES)
+                && Files.readString(LEGACY_TABLES).contains("filter")
+                && installed.test("iptables-legacy")) {
             firewall.addIptables("iptables-legacy");
         }
         return firewall;
@@ -66,7 +68,9 @@ public final class InputRules {
 
     /** nft mixes warnings about tables that iptables manages into its JSON output. */
     private static byte[] nft(String listed) throws IOException {
-        return output("nft", "-j", "-t", "list " + listed).replaceAll("# Warning:[^\n]*\n", "").getBytes(StandardCharsets.UTF_8);
+        return output("nft", "-j", "-t", "list " + listed)
+                .replaceAll("# Warning:[^\n]*\n", "")
+                .getBytes(StandardCharsets.UTF_8);
     }
 
     private static String output(String... command) throws IOException {

@@ -612,7 +612,12 @@ public enum SkepLabel {
             OPERATOR,
             "as for `io.skep.near`",
             "the proxy that deployments keep the network's services near"),
-    PROBE("io.skep.probe", List.of(SERVICE), USER, 7, OPERATOR,
+    PROBE(
+            "io.skep.probe",
+            List.of(SERVICE),
+            USER,
+            7,
+            OPERATOR,
             "`off`, or `/PATH`, `PORT` and `PORT/PATH`, separated by commas",
             "the path that Skep [requests](../guides/probes.md) to see whether the service responds; a published port that it names is probed too"),
     PROXY_HOST(

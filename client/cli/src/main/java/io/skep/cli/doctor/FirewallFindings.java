@@ -1,22 +1,18 @@
 package io.skep.cli.doctor;
 
-import io.skep.common.firewall.InputRules;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.NetworkCheckReport;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonTree;
+import io.skep.common.firewall.InputRules;
 import io.skep.common.network.FirewallAdvice;
 import io.skep.common.network.FirewallAdvice.Port;
 import io.skep.config.ListenHost;
 import io.skep.dashboard.UserErrorText;
 import io.skep.linux.SearchPath;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -72,7 +68,8 @@ public final class FirewallFindings {
             }
         }
         List<Finding> findings = new ArrayList<>();
-        addBlocked(FindingCode.HOST_FIREWALL_BLOCKS_API, findings, firewall, api, "remote clients cannot reach the API");
+        addBlocked(
+                FindingCode.HOST_FIREWALL_BLOCKS_API, findings, firewall, api, "remote clients cannot reach the API");
         addBlocked(
                 FindingCode.HOST_FIREWALL_BLOCKS_SWARM,
                 findings,
@@ -86,10 +83,7 @@ public final class FirewallFindings {
 
     private static void addBlocked(
             FindingCode code, List<Finding> findings, InputRules firewall, List<Port> ports, String effect) {
-        List<Port> blocked = ports.stream()
-                .distinct()
-                .filter(firewall::blocks)
-                .toList();
+        List<Port> blocked = ports.stream().distinct().filter(firewall::blocks).toList();
         if (!blocked.isEmpty()) {
             findings.add(DoctorFindings.warn(
                     code,

@@ -54,7 +54,9 @@ public final class WhyCommand implements Callable<Integer> {
             description = "Object type, if NAME is ambiguous: service, task, node or route")
     private String type = "";
 
-    @Parameters(paramLabel = "NAME", description = "Name or ID of a service, task (such as web.2) or node, or an HTTPS name")
+    @Parameters(
+            paramLabel = "NAME",
+            description = "Name or ID of a service, task (such as web.2) or node, or an HTTPS name")
     private String name = "";
 
     /** Resolves the names that only the client knows, such as those of the project's services. */

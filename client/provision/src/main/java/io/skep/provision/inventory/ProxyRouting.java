@@ -38,7 +38,8 @@ public record ProxyRouting(
             "tls-legacy",
             "host-header",
             "login",
-            "login-exempt", "probe");
+            "login-exempt",
+            "probe");
 
     static ProxyRouting parse(YamlValue.Mapping proxy) throws YamlException {
         YamlValue outside = proxy.get("outside-port");

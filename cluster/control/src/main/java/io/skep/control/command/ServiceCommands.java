@@ -1,6 +1,5 @@
 package io.skep.control.command;
 
-import io.skep.control.proxy.ProbeLabel;
 import io.skep.control.alias.ServiceAliases;
 import io.skep.control.allocator.FixedAddresses;
 import io.skep.control.dependency.DependencyGraph;
@@ -20,6 +19,7 @@ import io.skep.control.model.RenamedVolumes;
 import io.skep.control.model.TaskLimit;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.protect.ProtectionCommands;
+import io.skep.control.proxy.ProbeLabel;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.rotation.VersionRules;
 import io.skep.control.update.UpdateMode;

@@ -1,20 +1,20 @@
 package io.skep.control.explain;
 
-import java.util.ArrayList;
-import io.skep.wire.BackendFailure;
-import io.skep.store.ClusterState;
-import java.util.stream.Collectors;
 import io.skep.apitypes.finding.Finding;
-import io.skep.apitypes.finding.FindingCode;
-import io.skep.apitypes.finding.Hint;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import io.skep.control.proxy.ProbeRing;
-import io.skep.control.proxy.RouteProbes;
-import java.util.Set;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
+import io.skep.control.proxy.ProbeRing;
+import io.skep.control.proxy.RouteProbes;
+import io.skep.store.ClusterState;
+import io.skep.wire.BackendFailure;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whether a device behind the proxy responds to its probes.
@@ -57,7 +57,9 @@ public record DeviceHealth(String name, @Nullable Finding fault) {
                 verdict.isPartial() ? Severity.WARNING : Severity.CRITICAL,
                 subject(name),
                 verdict.qualify("it " + ProbeVerdict.describe(verdict.failure())),
-                new Hint("check that it is on, and that the route has its address, port and TLS settings", "skep proxy route ls"),
+                new Hint(
+                        "check that it is on, and that the route has its address, port and TLS settings",
+                        "skep proxy route ls"),
                 new Hint("if it is often off on purpose, add its route again with --probe off", ""));
     }
 }

@@ -1,33 +1,33 @@
 package io.skep.control.explain;
 
-import java.util.ArrayList;
-import io.skep.wire.BackendFailure;
-import io.skep.store.ClusterState;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import io.skep.store.view.DisplayFormat;
 import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.network.FirewallAdvice;
 import io.skep.apitypes.finding.Hint;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import io.skep.wire.Node;
 import io.skep.common.NodeCondition;
-import io.skep.wire.NodeStatus;
-import java.util.Optional;
-import java.util.function.Predicate;
-import io.skep.wire.ProxyRoute;
-import io.skep.wire.ProxySettings;
+import io.skep.common.ShellWords;
+import io.skep.common.network.FirewallAdvice;
 import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
-import io.skep.wire.Service;
-import io.skep.apitypes.finding.Finding.Severity;
-import io.skep.common.ShellWords;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Source;
-import java.util.stream.Stream;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.ProxySettings;
+import io.skep.wire.Service;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The results of probes that are not about a task: devices, the proxies' own ports, and clients' errors. */
 final class ProbeFindings {
@@ -55,7 +55,9 @@ final class ProbeFindings {
     private static Optional<Finding> clientErrors(ClusterState state, ProxyRoute route, Instant now) {
         String name = RouteProbes.name(route);
         Service service = state.services().get(route.getServiceId());
-        if (service != null && (ProxyFaults.isInterrupted(state, service, now) || ServiceHealth.of(state, service, now).state() != ServiceHealth.State.HEALTHY)) {
+        if (service != null
+                && (ProxyFaults.isInterrupted(state, service, now)
+                        || ServiceHealth.of(state, service, now).state() != ServiceHealth.State.HEALTHY)) {
             return Optional.empty();
         }
         return Optional.of(new Finding(
@@ -79,7 +81,9 @@ final class ProbeFindings {
         List<Finding> findings = new ArrayList<>();
         byNode.forEach((id, failures) -> {
             Node node = visible.nodes().get(id);
-            if (node != null && node.getStatus().getState() == NodeStatus.State.READY && !reportsProxyDown(node, settings)) {
+            if (node != null
+                    && node.getStatus().getState() == NodeStatus.State.READY
+                    && !reportsProxyDown(node, settings)) {
                 findings.add(listener(state, node, failures));
             }
         });
@@ -89,35 +93,52 @@ final class ProbeFindings {
     private static boolean reportsProxyDown(Node node, ProxySettings settings) {
         List<String> subjects = List.of("", settings.getHttpPort() + "/tcp", settings.getHttpsPort() + "/tcp");
         return node.getDescription().getConditionsList().stream()
-                .anyMatch(each -> each.getType().equals(NodeCondition.Type.PROXY.id()) && subjects.contains(each.getSubject()));
+                .anyMatch(each ->
+                        each.getType().equals(NodeCondition.Type.PROXY.id()) && subjects.contains(each.getSubject()));
     }
 
     private static Finding listener(ClusterState state, Node node, List<BackendFailure> failures) {
-        List<FirewallAdvice.Port> ports = failures.stream().map(each -> new FirewallAdvice.Port(each.getPort(), "tcp")).distinct().toList();
+        List<FirewallAdvice.Port> ports = failures.stream()
+                .map(each -> new FirewallAdvice.Port(each.getPort(), "tcp"))
+                .distinct()
+                .toList();
         // Some owners close the HTTP port on purpose.
-        boolean needed = failures.stream().anyMatch(each -> each.getPort() == RouteTable.settings(state).getHttpsPort())
-                || RouteTable.of(state).routes().stream().anyMatch(route -> route.getOptions().getHttp());
+        boolean needed = failures.stream()
+                        .anyMatch(each ->
+                                each.getPort() == RouteTable.settings(state).getHttpsPort())
+                || RouteTable.of(state).routes().stream()
+                        .anyMatch(route -> route.getOptions().getHttp());
         return new Finding(
                         FindingCode.PROXY_UNREACHABLE,
                         needed ? Severity.WARNING : Severity.NOTICE,
                         FindingSubjects.of(node),
                         "its HTTPS proxy " + ProbeVerdict.describe(failures.getLast()) + " on "
                                 + ports.stream().map(Object::toString).collect(Collectors.joining(" and ")),
-                        new Hint("if that node has a firewall, open it for clients and the other nodes, with one of these", String.join("\n", FirewallAdvice.allowPorts(ports))),
+                        new Hint(
+                                "if that node has a firewall, open it for clients and the other nodes, with one of these",
+                                String.join("\n", FirewallAdvice.allowPorts(ports))),
                         new Hint("on that node, check the network", "skep doctor"))
                 .withKey("listener");
     }
 
     /** Adds a line for each node through which a route's probe fails. */
-    static void explain(ClusterState state, ClusterState visible, Predicate<BackendFailure> selected, FindingCollector collector) {
+    static void explain(
+            ClusterState state, ClusterState visible, Predicate<BackendFailure> selected, FindingCollector collector) {
         ProbeVerdict.reports(state)
                 .filter(selected.and(each -> each.getSource() == Source.ROUTE || each.getSource() == Source.PORT))
                 .distinct()
                 .forEach(each -> {
                     Node via = visible.nodes().get(each.getViaNodeId());
                     if (via != null) {
-                        collector.add("node " + DisplayFormat.name(via), Finding.of(FindingCode.PROBE_FAILED,
-                                "the probe fails there: " + (each.getRoute().isEmpty() ? "port " + each.getPort() : each.getRoute()) + " " + ProbeVerdict.describe(each)));
+                        collector.add(
+                                "node " + DisplayFormat.name(via),
+                                Finding.of(
+                                        FindingCode.PROBE_FAILED,
+                                        "the probe fails there: "
+                                                + (each.getRoute().isEmpty()
+                                                        ? "port " + each.getPort()
+                                                        : each.getRoute())
+                                                + " " + ProbeVerdict.describe(each)));
                     }
                 });
     }

@@ -1,25 +1,25 @@
 package io.skep.control.explain;
 
-import io.skep.wire.BackendFailure;
-import io.skep.store.ClusterState;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import io.skep.wire.BackendFailure.Doubt;
-import java.util.List;
-import java.util.Map;
-import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
-import org.jspecify.annotations.Nullable;
 import io.skep.control.proxy.ProbeRing;
 import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
-import io.skep.wire.Service;
-import java.util.Set;
+import io.skep.store.ClusterState;
+import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Doubt;
 import io.skep.wire.BackendFailure.Source;
-import java.util.stream.Stream;
+import io.skep.wire.DeclaredPort;
+import io.skep.wire.Node;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.Service;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import io.skep.wire.DeclaredPort;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Combines the nodes' failed probes of one service or device.
@@ -28,7 +28,8 @@ import io.skep.wire.DeclaredPort;
  * @param limit empty if every probe fails beyond doubt; otherwise a clause that says why clients may still be served
  */
 record ProbeVerdict(BackendFailure failure, String limit) {
-    private static final Comparator<BackendFailure> ORDER = Comparator.comparing((BackendFailure each) -> each.getSource() == Source.TRAFFIC)
+    private static final Comparator<BackendFailure> ORDER = Comparator.comparing(
+                    (BackendFailure each) -> each.getSource() == Source.TRAFFIC)
             .thenComparingInt(BackendFailure::getDoubtValue)
             .thenComparing(BackendFailure::getMaybeStarting)
             .thenComparingInt(BackendFailure::getKindValue)
@@ -47,7 +48,9 @@ record ProbeVerdict(BackendFailure failure, String limit) {
 
     /** Returns null if no probe fails. */
     static @Nullable ProbeVerdict of(ClusterState state, Service service) {
-        List<BackendFailure> reports = reports(state).filter(each -> each.getServiceId().equals(service.getId())).toList();
+        List<BackendFailure> reports = reports(state)
+                .filter(each -> each.getServiceId().equals(service.getId()))
+                .toList();
         if (reports.isEmpty()) {
             return null;
         }
@@ -57,7 +60,8 @@ record ProbeVerdict(BackendFailure failure, String limit) {
         RouteProbes.of(state, service).keySet().forEach(route -> expected.put(route, proxies));
         boolean routed = !expected.isEmpty();
         for (DeclaredPort port : ring.ports(state, service)) {
-            expected.computeIfAbsent("port " + port.getTargetPort(), _ -> new TreeSet<>()).add(port.getNodeId());
+            expected.computeIfAbsent("port " + port.getTargetPort(), _ -> new TreeSet<>())
+                    .add(port.getNodeId());
         }
         ProbeVerdict verdict = of(reports, expected);
         return verdict != null || !routed
@@ -65,7 +69,8 @@ record ProbeVerdict(BackendFailure failure, String limit) {
                 : reports.stream()
                         .filter(each -> each.getSource() == Source.TRAFFIC)
                         .min(ORDER)
-                        .map(each -> new ProbeVerdict(each, proxies.isEmpty() ? "" : "only a node with an earlier release reports that"))
+                        .map(each -> new ProbeVerdict(
+                                each, proxies.isEmpty() ? "" : "only a node with an earlier release reports that"))
                         .orElse(null);
     }
 
@@ -73,20 +78,25 @@ record ProbeVerdict(BackendFailure failure, String limit) {
     static Set<String> proxies(ClusterState state, ProbeRing ring) {
         Set<String> ids = ring.covered().stream().map(Node::getId).collect(Collectors.toCollection(TreeSet::new));
         reports(state)
-                .filter(each -> each.getSource() == Source.LISTENER && each.getPort() == RouteTable.settings(state).getHttpsPort())
+                .filter(each -> each.getSource() == Source.LISTENER
+                        && each.getPort() == RouteTable.settings(state).getHttpsPort())
                 .forEach(each -> ids.remove(each.getViaNodeId()));
         return ids;
     }
 
     /** @param expected the nodes through which each route or port is probed */
     static @Nullable ProbeVerdict of(List<BackendFailure> reports, Map<String, Set<String>> expected) {
-        List<BackendFailure> current = reports.stream().filter(each -> expected.containsKey(target(each))).sorted(ORDER).toList();
+        List<BackendFailure> current = reports.stream()
+                .filter(each -> expected.containsKey(target(each)))
+                .sorted(ORDER)
+                .toList();
         if (current.isEmpty()) {
             return null;
         }
         BackendFailure first = current.getFirst();
         Map<String, Set<String>> failed = new TreeMap<>();
-        current.forEach(each -> failed.computeIfAbsent(target(each), _ -> new TreeSet<>()).add(each.getViaNodeId()));
+        current.forEach(each ->
+                failed.computeIfAbsent(target(each), _ -> new TreeSet<>()).add(each.getViaNodeId()));
         String limit = "";
         if (current.stream().anyMatch(each -> each.getDoubt() == Doubt.CLIENTS_SERVED)) {
             limit = "other requests succeed";
@@ -96,7 +106,8 @@ record ProbeVerdict(BackendFailure failure, String limit) {
             limit = "no probe has passed yet, so that may be normal";
         } else if (failed.size() < expected.size()) {
             limit = "only for " + String.join(", ", failed.keySet());
-        } else if (expected.entrySet().stream().anyMatch(each -> !failed.getOrDefault(each.getKey(), Set.of()).containsAll(each.getValue()))) {
+        } else if (expected.entrySet().stream()
+                .anyMatch(each -> !failed.getOrDefault(each.getKey(), Set.of()).containsAll(each.getValue()))) {
             limit = "only through some nodes";
         }
         return new ProbeVerdict(first, limit);

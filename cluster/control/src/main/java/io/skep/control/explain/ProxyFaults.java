@@ -1,11 +1,5 @@
 package io.skep.control.explain;
 
-import java.util.ArrayList;
-import io.skep.wire.BackendFailure.Doubt;
-import io.skep.wire.BrokenStep;
-import io.skep.control.proxy.ProbeLabel;
-import io.skep.control.proxy.RouteProbes;
-import io.skep.wire.BackendFailure.Source;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
@@ -17,22 +11,26 @@ import io.skep.control.model.TaskPorts;
 import io.skep.control.model.TaskSockets;
 import io.skep.control.model.TaskSockets.Binding;
 import io.skep.control.model.TaskStates;
+import io.skep.control.proxy.ProbeLabel;
 import io.skep.control.proxy.ProxyRules;
+import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Doubt;
 import io.skep.wire.BackendFailure.Kind;
+import io.skep.wire.BackendFailure.Source;
+import io.skep.wire.BrokenStep;
 import io.skep.wire.ClosedPort;
 import io.skep.wire.ListeningSocket;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ProxyRule;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeJob;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -76,13 +74,16 @@ final class ProxyFaults {
         this.verdict = probed == null || isInterrupted(state, service, now) ? null : probed;
     }
 
-    /** Returns whether a backup or a restore has stopped or paused the service, or its stack's database. */
+    /** Returns whether a backup, a restore or a move has stopped or paused the service, or its stack's database. */
     static boolean isInterrupted(ClusterState state, Service service, Instant now) {
         String stack = StackUpdates.stackOf(service);
-        return (stack.isEmpty() ? List.of(service) : StackUpdates.services(state, stack)).stream()
-                .anyMatch(each -> VolumeRecords.mounts(state, each).stream()
-                        .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
-                        .anyMatch(volume -> volume.hasJob() && interrupts(state, volume.getJob(), each, now)));
+        return (stack.isEmpty() ? List.of(service) : StackUpdates.services(state, stack))
+                .stream()
+                        .anyMatch(each -> VolumeRecords.mounts(state, each).stream()
+                                .flatMap(mount ->
+                                        Stream.ofNullable(state.volumes().get(mount.name())))
+                                .anyMatch(volume -> volume.hasHold()
+                                        || (volume.hasJob() && interrupts(state, volume.getJob(), each, now))));
     }
 
     /** A pause that is too short for the task's node to report is also too short for a probe to. */
@@ -93,11 +94,15 @@ final class ProxyFaults {
         }
         return switch (job.getPhase()) {
             case STOPPING, FINISHING -> true;
-            case SUCCEEDED, FAILED -> now.isBefore(ProtoTimes.instant(job.getSince()).plus(stops ? AFTER_STOP : AFTER_PAUSE));
-            case RUNNING, UNRECOGNIZED -> !stops && state.tasksOfService(user.getId()).stream()
-                    .filter(TaskStates::isServing)
-                    .flatMap(task -> task.getStatus().getContainer().getReachability().getBrokenList().stream())
-                    .anyMatch(step -> step.getStep() == BrokenStep.Step.PROCESS);
+            case SUCCEEDED, FAILED ->
+                now.isBefore(ProtoTimes.instant(job.getSince()).plus(stops ? AFTER_STOP : AFTER_PAUSE));
+            case RUNNING, UNRECOGNIZED ->
+                !stops
+                        && state.tasksOfService(user.getId()).stream()
+                                .filter(TaskStates::isServing)
+                                .flatMap(task ->
+                                        task.getStatus().getContainer().getReachability().getBrokenList().stream())
+                                .anyMatch(step -> step.getStep() == BrokenStep.Step.PROCESS);
         };
     }
 
@@ -109,13 +114,20 @@ final class ProxyFaults {
 
     /** Returns the ports that serve no client, if the task has a symptom. */
     List<Integer> failingPorts(Task task) {
-        return Stream.concat(Stream.of(failingPort(task)),
-                        verdict == null || verdict.isPartial() || verdict.failure().getSource() == Source.TRAFFIC ? Stream.empty() : rules.stream().map(ProxyRule::getPort))
+        return Stream.concat(
+                        Stream.of(failingPort(task)),
+                        verdict == null
+                                        || verdict.isPartial()
+                                        || verdict.failure().getSource() == Source.TRAFFIC
+                                ? Stream.empty()
+                                : rules.stream().map(ProxyRule::getPort))
                 .toList();
     }
 
     private int port(BackendFailure failure) {
-        return failure.getPort() != 0 || rules.isEmpty() ? failure.getPort() : rules.getFirst().getPort();
+        return failure.getPort() != 0 || rules.isEmpty()
+                ? failure.getPort()
+                : rules.getFirst().getPort();
     }
 
     /** Returns the fault of a running task that has had time to start, or null. */
@@ -178,11 +190,17 @@ final class ProxyFaults {
             return null;
         }
         List<Hint> hints = new ArrayList<>(fault.hints());
-        if (failure.getDoubt() == Doubt.NEVER_PASSED || failure.getDoubt() == Doubt.CLIENTS_SERVED || failure.getKind() == Kind.ERROR_STATUS) {
-            hints.add(new Hint("if the application works, set the label " + SkepLabel.PROBE.key() + " to a path that responds, or to off", ""));
+        if (failure.getDoubt() == Doubt.NEVER_PASSED
+                || failure.getDoubt() == Doubt.CLIENTS_SERVED
+                || failure.getKind() == Kind.ERROR_STATUS) {
+            hints.add(new Hint(
+                    "if the application works, set the label " + SkepLabel.PROBE.key()
+                            + " to a path that responds, or to off",
+                    ""));
         }
         return new Symptom(
-                Finding.of(fault.code(), verdict.qualify(fault.message()), hints).withKey(fault.key()),
+                Finding.of(fault.code(), verdict.qualify(fault.message()), hints)
+                        .withKey(fault.key()),
                 failure.getMaybeStarting() ? SLOW_START : grace,
                 verdict.isPartial());
     }
@@ -191,9 +209,15 @@ final class ProxyFaults {
     private @Nullable Finding describe(BackendFailure failure, Task task, int number, @Nullable TaskSockets sockets) {
         String port = "port " + number + "/tcp";
         if (failure.getSource() == Source.PORT) {
-            return Finding.of(FindingCode.PROBE_FAILED, ProbeVerdict.describe(failure) + " on its published " + port, logs(task)).withKey("port");
+            return Finding.of(
+                            FindingCode.PROBE_FAILED,
+                            ProbeVerdict.describe(failure) + " on its published " + port,
+                            logs(task))
+                    .withKey("port");
         }
-        if (rules.stream().anyMatch(rule -> rule.getPort() == number && rule.getOptions().hasTls())
+        if (rules.stream()
+                        .anyMatch(rule ->
+                                rule.getPort() == number && rule.getOptions().hasTls())
                 && (failure.getKind() == Kind.NO_RESPONSE || failure.getKind() == Kind.INVALID_RESPONSE)) {
             return fault(
                     FindingCode.PROXY_BACKEND_HANDSHAKE_FAILED,

@@ -213,8 +213,8 @@ public final class ProxyStatus {
         }
         for (Finding finding : findings()) {
             if (finding.code() == FindingCode.PROXY_UNREACHABLE) {
- collector.add("node " + finding.subject().name(), finding);
-} else if (finding.subject().id().equals(service.getId())) {
+                collector.add("node " + finding.subject().name(), finding);
+            } else if (finding.subject().id().equals(service.getId())) {
                 collector.add(name, finding);
             }
         }

@@ -1,24 +1,24 @@
 package io.skep.control.explain;
 
-import io.skep.store.ClusterState;
-import io.skep.store.view.DisplayFormat;
-import io.skep.apitypes.status.Explanation;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.status.Explanation;
+import io.skep.common.NodeCondition;
+import io.skep.control.proxy.RouteProbes;
+import io.skep.control.proxy.RouteTable;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
+import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.Service;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
-import io.skep.wire.Node;
-import io.skep.common.NodeCondition;
-import io.skep.wire.NodeStatus;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
-import io.skep.wire.ProxyRoute;
-import io.skep.control.proxy.RouteProbes;
-import io.skep.control.proxy.RouteTable;
-import io.skep.wire.Service;
-import io.skep.wire.NodeConditionReport;
+import org.jspecify.annotations.Nullable;
 
 /** Explains an HTTPS name, for {@code skep why}: as its service, or by its device's probes. */
 public final class RouteExplainer {
@@ -44,8 +44,11 @@ public final class RouteExplainer {
         String name = parts.group(1).toLowerCase(Locale.ROOT);
         String host = RouteTable.of(state).hosts().contains(name) ? name : name.replaceFirst("^[^.]+", "*");
         String path = parts.group(2);
-        List<ProxyRoute> routes = new ProxyStatus(state, visible, now).routes().stream().filter(route -> route.getHost().equals(host)).toList();
-        return (path == null ? routes.reversed().stream() : routes.stream().filter(route -> (path + "/").startsWith(route.getPath() + "/")))
+        List<ProxyRoute> routes = new ProxyStatus(state, visible, now)
+                .routes().stream().filter(route -> route.getHost().equals(host)).toList();
+        return (path == null
+                        ? routes.reversed().stream()
+                        : routes.stream().filter(route -> (path + "/").startsWith(route.getPath() + "/")))
                 .findFirst()
                 .orElse(null);
     }
@@ -69,11 +72,22 @@ public final class RouteExplainer {
         }
         ProbeFindings.explain(state, visible, each -> each.getRoute().equals(name), findings);
         failing |= addConditions(route, findings);
-        findings.add(status.url(route), Finding.of(FindingCode.PROXY_ROUTED,
-                "for " + (route.getLanOnly() ? "LAN" : "all") + " clients; certificate: " + status.certificate(route).summary()));
-        String target = route.getDashboard() ? "the dashboard" : route.getUrl().isEmpty() ? route.getOptions().getRedirect() : route.getUrl();
+        findings.add(
+                status.url(route),
+                Finding.of(
+                        FindingCode.PROXY_ROUTED,
+                        "for " + (route.getLanOnly() ? "LAN" : "all") + " clients; certificate: "
+                                + status.certificate(route).summary()));
+        String target = route.getDashboard()
+                ? "the dashboard"
+                : route.getUrl().isEmpty() ? route.getOptions().getRedirect() : route.getUrl();
         String probed = RouteProbes.ofDevices(state).containsKey(name) ? "" : ", which is not probed";
-        return new Explanation("route", name, name, "leads to " + target + (failing ? ", but requests fail" : probed), findings.list());
+        return new Explanation(
+                "route",
+                name,
+                name,
+                "leads to " + target + (failing ? ", but requests fail" : probed),
+                findings.list());
     }
 
     /** Adds the proxies' conditions about a name, and returns whether there are any. */
@@ -84,7 +98,9 @@ public final class RouteExplainer {
                 if (node.getStatus().getState() == NodeStatus.State.READY
                         && condition.getType().equals(NodeCondition.Type.PROXY.id())
                         && condition.getSubject().split("[ /]", 2)[0].equals(route.getHost())) {
-                    findings.add("node " + DisplayFormat.name(node), ClusterStatus.finding(FindingSubjects.of(node), condition));
+                    findings.add(
+                            "node " + DisplayFormat.name(node),
+                            ClusterStatus.finding(FindingSubjects.of(node), condition));
                     found = true;
                 }
             }

@@ -36,7 +36,8 @@ final class ExternalRoutes {
     private static final Pattern TARGET =
             Pattern.compile("(?i)(?<scheme>https?)://(?<host>[a-z0-9.-]+|\\[[0-9a-f:.]+])(:(?<port>[0-9]+))?/?");
     private static final List<String> SETTINGS = Stream.concat(
-                    Stream.concat(RouteValues.KEYS.stream(), Stream.of(RouteProbes.SETTING)), Stream.of(HOST_HEADER, TLS_LEGACY))
+                    Stream.concat(RouteValues.KEYS.stream(), Stream.of(RouteProbes.SETTING)),
+                    Stream.of(HOST_HEADER, TLS_LEGACY))
             .filter(key -> !Set.of("host", "path", "port").contains(key))
             .toList();
 

@@ -1,19 +1,19 @@
 package io.skep.control.proxy;
 
-import io.skep.store.ClusterState;
+import io.skep.common.label.SkepLabel;
+import io.skep.common.network.ProxySyntax;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
-import java.util.Map;
-import java.util.regex.Matcher;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.regex.Pattern;
+import io.skep.store.ClusterState;
 import io.skep.wire.PortConfig;
-import io.skep.common.network.ProxySyntax;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
-import io.skep.common.label.SkepLabel;
+import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The label {@code io.skep.probe}: {@code off}, or a list of {@code /PATH}, {@code PORT} and {@code PORT/PATH}.
@@ -38,7 +38,9 @@ public record ProbeLabel(boolean off, Map<Integer, String> paths) {
     }
 
     private static String text(ServiceSpec spec) {
-        return spec.getAnnotations().getLabelsOrDefault(SkepLabel.PROBE.key(), "").strip();
+        return spec.getAnnotations()
+                .getLabelsOrDefault(SkepLabel.PROBE.key(), "")
+                .strip();
     }
 
     private static @Nullable ProbeLabel parse(String text) {
@@ -54,7 +56,9 @@ public record ProbeLabel(boolean off, Map<Integer, String> paths) {
             }
             int port = parts.group(1) == null ? MAIN : Integer.parseInt(parts.group(1));
             String path = Objects.requireNonNullElse(parts.group(2), "");
-            if (port > ProxyLabels.PORT_MAX || !(path.isEmpty() || ProxySyntax.isProbePath(path)) || paths.put(port, path) != null) {
+            if (port > ProxyLabels.PORT_MAX
+                    || !(path.isEmpty() || ProxySyntax.isProbePath(path))
+                    || paths.put(port, path) != null) {
                 return null;
             }
         }
@@ -65,17 +69,24 @@ public record ProbeLabel(boolean off, Map<Integer, String> paths) {
     public static void check(ClusterState state, ServiceSpec spec) {
         ProbeLabel label = parse(text(spec));
         if (label == null) {
-            throw invalid(spec, "expected off, or up to " + ENTRIES_MAX + " comma-separated entries such as /health, 8080 or 8080/health");
+            throw invalid(
+                    spec,
+                    "expected off, or up to " + ENTRIES_MAX
+                            + " comma-separated entries such as /health, 8080 or 8080/health");
         }
         for (int port : label.paths.keySet()) {
             if (port == MAIN) {
                 if (!hasNames(spec) && !hasOnePort(spec)) {
-                    throw invalid(spec, "the service has neither an HTTPS name nor exactly one published TCP port; put the port before the path, as in 8080/health");
+                    throw invalid(
+                            spec,
+                            "the service has neither an HTTPS name nor exactly one published TCP port; put the port before the path, as in 8080/health");
                 }
             } else if (!ProxyResolver.isOnHost(state, spec)
                     && !ProxyLabels.of(spec).containsValue(Integer.toString(port))
-                    && ProxyLabels.tcpPorts(spec).noneMatch(each -> each.getPublishedPort() == port || each.getTargetPort() == port)) {
-                throw invalid(spec, "port " + port + " is neither published nor routed; name one of the service's TCP ports");
+                    && ProxyLabels.tcpPorts(spec)
+                            .noneMatch(each -> each.getPublishedPort() == port || each.getTargetPort() == port)) {
+                throw invalid(
+                        spec, "port " + port + " is neither published nor routed; name one of the service's TCP ports");
             }
         }
     }
@@ -89,17 +100,25 @@ public record ProbeLabel(boolean off, Map<Integer, String> paths) {
     }
 
     private static boolean hasOnePort(ServiceSpec spec) {
-        return ProxyLabels.tcpPorts(spec).map(PortConfig::getTargetPort).distinct().count() == 1;
+        return ProxyLabels.tcpPorts(spec)
+                        .map(PortConfig::getTargetPort)
+                        .distinct()
+                        .count()
+                == 1;
     }
 
     /** Returns the path for a published port, or null if it is not declared to be HTTP. */
-    @Nullable String pathOf(ServiceSpec spec, PortConfig port) {
+    @Nullable
+    String pathOf(ServiceSpec spec, PortConfig port) {
         if (port.getProtocol() != PortConfig.Protocol.TCP || port.getPublishedPort() == 0) {
             return null;
         }
         // A number that is published means that port, and not another one with this number in the container.
         boolean shadowed = ProxyLabels.tcpPorts(spec).anyMatch(each -> each.getPublishedPort() == port.getTargetPort());
-        String path = paths.get(shadowed || paths.containsKey(port.getPublishedPort()) ? port.getPublishedPort() : port.getTargetPort());
+        String path = paths.get(
+                shadowed || paths.containsKey(port.getPublishedPort())
+                        ? port.getPublishedPort()
+                        : port.getTargetPort());
         return path == null && !hasNames(spec) && hasOnePort(spec) ? paths.get(MAIN) : path;
     }
 }

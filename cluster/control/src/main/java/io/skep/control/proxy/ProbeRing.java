@@ -1,29 +1,29 @@
 package io.skep.control.proxy;
 
-import io.skep.wire.HostOptions.BoundPort;
-import io.skep.control.model.BoundPorts;
-import io.skep.store.ClusterState;
-import java.util.Comparator;
-import io.skep.store.FeatureLevel;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
-import io.skep.wire.Node;
-import io.skep.control.model.NodeCapabilities;
 import io.skep.common.NodeCondition;
+import io.skep.control.model.BoundPorts;
+import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
+import io.skep.store.FeatureLevel;
+import io.skep.wire.DeclaredPort;
+import io.skep.wire.HostOptions.BoundPort;
+import io.skep.wire.Node;
+import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProbePlan;
 import io.skep.wire.RouteProbe;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.Task;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
-import io.skep.wire.Task;
-import io.skep.control.model.TaskStates;
-import io.skep.wire.NodeRole;
-import io.skep.wire.DeclaredPort;
 
 /**
  * The nodes that send probes, each to the next one. Applications are probed through the first {@value #COVERED_MAX}
@@ -35,7 +35,8 @@ public record ProbeRing(List<Node> nodes) {
     public static ProbeRing of(ClusterState state) {
         return new ProbeRing(state.nodes().values().stream()
                 .filter(ProbeRing::isMember)
-                .sorted(Comparator.comparing((Node node) -> node.getRole() != NodeRole.MANAGER).thenComparing(Node::getId))
+                .sorted(Comparator.comparing((Node node) -> node.getRole() != NodeRole.MANAGER)
+                        .thenComparing(Node::getId))
                 .toList());
     }
 
@@ -64,7 +65,8 @@ public record ProbeRing(List<Node> nodes) {
         for (DeclaredPort port : nodes.isEmpty() ? List.<DeclaredPort>of() : ports) {
             ProbePlan.Builder plan = isLoopback(port.getAddress())
                     ? bySelf.get(port.getNodeId())
-                    : byPeer.getOrDefault(port.getNodeId(), bySelf.get(nodes.getFirst().getId()));
+                    : byPeer.getOrDefault(
+                            port.getNodeId(), bySelf.get(nodes.getFirst().getId()));
             if (plan != null) {
                 plan.addPorts(port);
             }
@@ -76,7 +78,11 @@ public record ProbeRing(List<Node> nodes) {
 
     private ProbePlan.Proxy proxy(int index) {
         Node node = nodes.get(index);
-        return ProbePlan.Proxy.newBuilder().setNodeId(node.getId()).setAddress(node.getStatus().getAddr()).setCovered(index < COVERED_MAX).build();
+        return ProbePlan.Proxy.newBuilder()
+                .setNodeId(node.getId())
+                .setAddress(node.getStatus().getAddr())
+                .setCovered(index < COVERED_MAX)
+                .build();
     }
 
     /** Returns the addresses and ports at which a service has declared that it speaks HTTP. */
@@ -89,13 +95,16 @@ public record ProbeRing(List<Node> nodes) {
         Set<DeclaredPort> found = new LinkedHashSet<>();
         for (PortConfig port : service.getEndpoint().getPortsList()) {
             if (port.getPublishMode() == PortConfig.PublishMode.INGRESS) {
-                covered().forEach(node -> add(found, service, node, node.getStatus().getAddr(), port));
+                covered()
+                        .forEach(node ->
+                                add(found, service, node, node.getStatus().getAddr(), port));
             }
         }
         for (BoundPort port : BoundPorts.of(spec.getTask())) {
             // An address that no node has belongs to some other host.
             nodes.stream()
-                    .filter(node -> isLoopback(port.getAddress()) || node.getDescription().getHostAddressesList().contains(port.getAddress()))
+                    .filter(node -> isLoopback(port.getAddress())
+                            || node.getDescription().getHostAddressesList().contains(port.getAddress()))
                     .limit(1)
                     .forEach(node -> add(found, service, node, port.getAddress(), BoundPorts.portConfig(port)));
         }
@@ -107,7 +116,9 @@ public record ProbeRing(List<Node> nodes) {
         for (Task task : tasks) {
             Node node = state.nodes().get(task.getNodeId());
             if (node != null) {
-                hostPorts(state, spec, task).forEach(port -> add(found, service, node, node.getStatus().getAddr(), port));
+                hostPorts(state, spec, task)
+                        .forEach(port ->
+                                add(found, service, node, node.getStatus().getAddr(), port));
             }
         }
         return List.copyOf(found);
@@ -115,7 +126,11 @@ public record ProbeRing(List<Node> nodes) {
 
     private static Stream<PortConfig> hostPorts(ClusterState state, ServiceSpec spec, Task task) {
         return ProxyResolver.isOnHost(state, spec)
-                ? ProbeLabel.of(spec).paths().keySet().stream().map(port -> PortConfig.newBuilder().setPublishedPort(port).setTargetPort(port).build())
+                ? ProbeLabel.of(spec).paths().keySet().stream()
+                        .map(port -> PortConfig.newBuilder()
+                                .setPublishedPort(port)
+                                .setTargetPort(port)
+                                .build())
                 : task.getStatus().getPortStatus().getPortsList().stream();
     }
 
@@ -128,7 +143,9 @@ public record ProbeRing(List<Node> nodes) {
                     .setAddress(address)
                     .setPort(port.getPublishedPort())
                     .setTargetPort(port.getTargetPort())
-                    .setProbe(RouteProbe.newBuilder().setPath(path.isEmpty() ? "/" : path).setChosen(!path.isEmpty()))
+                    .setProbe(RouteProbe.newBuilder()
+                            .setPath(path.isEmpty() ? "/" : path)
+                            .setChosen(!path.isEmpty()))
                     .build());
         }
     }

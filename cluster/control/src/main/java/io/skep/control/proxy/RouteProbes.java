@@ -1,22 +1,22 @@
 package io.skep.control.proxy;
 
-import io.skep.wire.Cluster;
-import io.skep.store.ClusterState;
 import io.skep.common.Digests;
+import io.skep.common.network.ProxySyntax;
+import io.skep.control.model.StackUpdates;
+import io.skep.store.ClusterState;
+import io.skep.wire.Cluster;
 import io.skep.wire.ExternalRoute;
-import java.util.HexFormat;
-import java.util.Map;
+import io.skep.wire.ProxyRouteOrBuilder;
 import io.skep.wire.ProxyRule;
 import io.skep.wire.ProxySettings;
-import io.skep.common.network.ProxySyntax;
 import io.skep.wire.RouteProbe;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
-import io.skep.control.model.StackUpdates;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.Map;
 import java.util.TreeMap;
-import io.skep.wire.ProxyRouteOrBuilder;
 
 /** Decides which routes are probed, and how. A route's name is {@code HOST} or {@code HOST/PATH}. */
 public final class RouteProbes {
@@ -37,7 +37,8 @@ public final class RouteProbes {
         StackUpdate update = StackUpdates.activeSafe(state, service);
         return service.getStopped()
                 || service.getDown()
-                || (service.getSpec().hasReplicated() && service.getSpec().getReplicated().getReplicas() == 0)
+                || (service.getSpec().hasReplicated()
+                        && service.getSpec().getReplicated().getReplicas() == 0)
                 || (update != null && update.getPhaseValue() > StackUpdate.Phase.PREPARING_VALUE);
     }
 
@@ -46,7 +47,9 @@ public final class RouteProbes {
         ServiceSpec spec = service.getSpec();
         ProbeLabel label = ProbeLabel.of(spec);
         Map<String, RouteProbe> probes = new TreeMap<>();
-        if (label.off() || isSuspended(state, service) || !RouteTable.settings(state).getEnabled()) {
+        if (label.off()
+                || isSuspended(state, service)
+                || !RouteTable.settings(state).getEnabled()) {
             return probes;
         }
         for (ProxyRule rule : ProxyRules.of(spec)) {
@@ -54,7 +57,10 @@ public final class RouteProbes {
             if (path.isEmpty() && rule.getPort() == ProxyRules.mainPort(spec)) {
                 path = label.paths().getOrDefault(ProbeLabel.MAIN, "");
             }
-            RouteProbe probe = RouteProbe.newBuilder().setPath(path.isEmpty() ? startPage(rule) : path).setChosen(!path.isEmpty()).build();
+            RouteProbe probe = RouteProbe.newBuilder()
+                    .setPath(path.isEmpty() ? startPage(rule) : path)
+                    .setChosen(!path.isEmpty())
+                    .build();
             if (!onlyRedirects(rule)) {
                 rule.getHostsList().stream().limit(NAMES_MAX).forEach(host -> probes.put(host + rule.getPath(), probe));
             }
@@ -69,7 +75,12 @@ public final class RouteProbes {
         for (ExternalRoute route : settings.getExternalRoutesList()) {
             String path = route.getSettingsOrDefault(SETTING, "");
             if (settings.getEnabled() && !path.equals(ProbeLabel.OFF) && !onlyRedirects(route.getRule())) {
-                probes.put(route.getName(), RouteProbe.newBuilder().setPath(path).setChosen(!path.isEmpty()).build());
+                probes.put(
+                        route.getName(),
+                        RouteProbe.newBuilder()
+                                .setPath(path)
+                                .setChosen(!path.isEmpty())
+                                .build());
             }
         }
         return probes;
@@ -90,7 +101,11 @@ public final class RouteProbes {
     /** Returns the secret by which proxies recognize probes. It is derived, so it needs no storage. */
     public static String key(ClusterState state) {
         Cluster cluster = state.cluster();
-        String secret = cluster == null ? "" : cluster.getRootCa().getJoinTokens().getManager();
-        return secret.isEmpty() ? "" : HexFormat.of().formatHex(Digests.sha256().digest(("probe key " + secret).getBytes(StandardCharsets.UTF_8)));
+        String secret =
+                cluster == null ? "" : cluster.getRootCa().getJoinTokens().getManager();
+        return secret.isEmpty()
+                ? ""
+                : HexFormat.of()
+                        .formatHex(Digests.sha256().digest(("probe key " + secret).getBytes(StandardCharsets.UTF_8)));
     }
 }

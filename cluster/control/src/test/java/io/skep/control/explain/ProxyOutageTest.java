@@ -1,28 +1,26 @@
 package io.skep.control.explain;
 
-import io.skep.common.label.SkepLabel;
-import io.skep.wire.BackendFailure.Doubt;
-import io.skep.control.proxy.ProbeLabel;
-import io.skep.wire.ProbePlan;
-import io.skep.control.proxy.ProbeRing;
-import io.skep.wire.RouteProbe;
-import io.skep.control.proxy.RouteProbes;
-import io.skep.wire.BackendFailure.Source;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
+import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.cluster.GossipAnnouncements;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.proxy.ProbeLabel;
+import io.skep.control.proxy.ProbeRing;
+import io.skep.control.proxy.RouteProbes;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Doubt;
+import io.skep.wire.BackendFailure.Source;
 import io.skep.wire.BrokenStep;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Cluster;
@@ -31,8 +29,10 @@ import io.skep.wire.CreateNetworkRequest;
 import io.skep.wire.Mount;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.NodeStatus;
+import io.skep.wire.ProbePlan;
 import io.skep.wire.Reachability;
 import io.skep.wire.ReportSessions;
+import io.skep.wire.RouteProbe;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
@@ -207,13 +207,20 @@ class ProxyOutageTest {
         proxySees(BackendFailure.Kind.NO_RESPONSE, false);
         assertThat(findings()).hasSize(1);
 
+        upgradeNodes();
+        probeFails("elm", "oak", Doubt.NONE);
+        Cluster.Builder withBackups = Objects.requireNonNull(cluster.state().cluster()).toBuilder();
+        withBackups.getBackupsBuilder().getSettingsBuilder().setDowntimeLimitSeconds(60);
+        cluster.change(transaction -> transaction.put(Kind.CLUSTER, withBackups.build()));
         VolumeRecord.Builder volume = VolumeRecord.newBuilder().setName("data").setNodeId("oak");
         volume.getJobBuilder().setId("job").setNodeId("oak").setSince(ProtoTimes.timestamp(cluster.world.now()));
         cluster.change(transaction -> transaction.put(Kind.VOLUME, volume.build()));
         assertThat(findings()).as("during the upload").hasSize(1);
-        assertThat(ProxyFaults.isInterrupted(cluster.state(), cluster.service("web-id"), cluster.world.now())).isFalse();
+        assertThat(ProxyFaults.isInterrupted(cluster.state(), cluster.service("web-id"), cluster.world.now()))
+                .isFalse();
         report(listening("", 80).addBroken(BrokenStep.newBuilder().setStep(BrokenStep.Step.PROCESS)));
-        assertThat(ProxyFaults.isInterrupted(cluster.state(), cluster.service("web-id"), cluster.world.now())).isTrue();
+        assertThat(ProxyFaults.isInterrupted(cluster.state(), cluster.service("web-id"), cluster.world.now()))
+                .isTrue();
         report(listening("", 80));
         volume.getJobBuilder().setPhase(VolumeJob.Phase.SUCCEEDED);
         cluster.change(transaction -> transaction.put(Kind.VOLUME, volume.build()));
@@ -223,17 +230,29 @@ class ProxyOutageTest {
     }
 
     private void upgradeNodes() {
-        Map.of("oak", "10.0.0.1", "elm", "10.0.0.2").forEach((name, address) -> cluster.node(name, node -> {
-            node.getStatusBuilder().setAddr(address);
-            node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT).getEngineBuilder().putLabels(SkepLabel.VERSION.key(), "0.5.0");
-        }));
+        Map.of("oak", "10.0.0.1", "elm", "10.0.0.2")
+                .forEach((name, address) -> cluster.node(name, node -> {
+                    node.getStatusBuilder().setAddr(address);
+                    node.getDescriptionBuilder()
+                            .setFeatureLevel(FeatureLevel.CURRENT)
+                            .getEngineBuilder()
+                            .putLabels(SkepLabel.VERSION.key(), "0.5.0");
+                }));
         cluster.advance(STARTED);
     }
 
     private void probeFails(String reporter, String via, Doubt doubt) {
-        cluster.node(reporter, node -> node.getDescriptionBuilder().clearBackendFailures().addBackendFailuresBuilder()
-                .setSource(Source.ROUTE).setServiceId("web-id").setRoute("web.example.org").setViaNodeId(via)
-                .setKind(BackendFailure.Kind.NO_RESPONSE).setDoubt(doubt));
+        cluster.node(
+                reporter,
+                node -> node.getDescriptionBuilder()
+                        .clearBackendFailures()
+                        .addBackendFailuresBuilder()
+                        .setSource(Source.ROUTE)
+                        .setServiceId("web-id")
+                        .setRoute("web.example.org")
+                        .setViaNodeId(via)
+                        .setKind(BackendFailure.Kind.NO_RESPONSE)
+                        .setDoubt(doubt));
     }
 
     private void label(String value) {
@@ -244,7 +263,10 @@ class ProxyOutageTest {
     void onlyACertainFailureThroughAllProxiesIsCritical() {
         upgradeNodes();
         proxySees(BackendFailure.Kind.ERROR_STATUS, false);
-        assertThat(findings()).as("inferred by 0.4.0").extracting(Finding::severity).containsExactly(Severity.WARNING);
+        assertThat(findings())
+                .as("inferred by 0.4.0")
+                .extracting(Finding::severity)
+                .containsExactly(Severity.WARNING);
         probeFails("elm", "oak", Doubt.NONE);
         assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
         probeFails("oak", "elm", Doubt.NEVER_PASSED);
@@ -259,22 +281,35 @@ class ProxyOutageTest {
 
     @Test
     void eachNodeProbesTheOtherWithTheLabelsPathsAndPorts() {
-        cluster.update("web-id", spec -> spec.getEndpointBuilder().addPortsBuilder().setPublishedPort(9090).setTargetPort(90));
+        cluster.update(
+                "web-id",
+                spec -> spec.getEndpointBuilder()
+                        .addPortsBuilder()
+                        .setPublishedPort(9090)
+                        .setTargetPort(90));
         upgradeNodes();
         ProbeRing ring = ProbeRing.of(cluster.state());
         label("/health");
-        assertThat(RouteProbes.of(cluster.state(), cluster.service("web-id")).values()).extracting(RouteProbe::getPath).containsExactly("/health");
+        assertThat(RouteProbes.of(cluster.state(), cluster.service("web-id")).values())
+                .extracting(RouteProbe::getPath)
+                .containsExactly("/health");
         assertThat(ring.ports(cluster.state(), cluster.service("web-id"))).isEmpty();
         for (String value : List.of("9090/up", "/health, 90/up")) {
             label(value);
             ProbeLabel.check(cluster.state(), cluster.service("web-id").getSpec());
-            ProbePlan plan = Objects.requireNonNull(ring.plans(ring.ports(cluster.state(), cluster.service("web-id"))).get("oak"));
+            ProbePlan plan = Objects.requireNonNull(ring.plans(ring.ports(cluster.state(), cluster.service("web-id")))
+                    .get("oak"));
             assertThat(plan.getPeer().getNodeId()).isEqualTo("elm");
-            assertThat(plan.getPortsList()).extracting(port -> port.getAddress() + ":" + port.getPort() + port.getProbe().getPath()).containsExactly("10.0.0.2:9090/up");
+            assertThat(plan.getPortsList())
+                    .extracting(port -> port.getAddress() + ":" + port.getPort()
+                            + port.getProbe().getPath())
+                    .containsExactly("10.0.0.2:9090/up");
         }
         for (String value : List.of("health", "/a b", "/a|b", "/a\r\nb", "/a,/b", "22", "70000", "90,", "off,90")) {
             label(value);
-            assertThatThrownBy(() -> ProbeLabel.check(cluster.state(), cluster.service("web-id").getSpec())).hasMessageContaining("for label io.skep.probe");
+            assertThatThrownBy(() -> ProbeLabel.check(
+                            cluster.state(), cluster.service("web-id").getSpec()))
+                    .hasMessageContaining("for label io.skep.probe");
         }
     }
 
@@ -282,7 +317,8 @@ class ProxyOutageTest {
     void whyFindsANameOrAUrl() {
         RouteExplainer routes = new RouteExplainer(cluster.state(), cluster.state(), cluster.world.now());
         for (String name : List.of("web.example.org", "https://WEB.example.org.:8443/a/b?c")) {
-            assertThat(routes.explain(Objects.requireNonNull(routes.find(name))).name()).isEqualTo("web");
+            assertThat(routes.explain(Objects.requireNonNull(routes.find(name))).name())
+                    .isEqualTo("web");
         }
         assertThat(routes.find("other.example.org")).isNull();
     }

@@ -189,7 +189,8 @@ public final class Dispatcher implements AutoCloseable {
             if (known != null && known.session.id().equals(sessionId)) {
                 return known;
             }
-            NodeSession made = new NodeSession(nodeId, ids.nextId(), managers, proxyConfigs, probePlans, windowsNodes, ports);
+            NodeSession made =
+                    new NodeSession(nodeId, ids.nextId(), managers, proxyConfigs, probePlans, windowsNodes, ports);
             made.setDeadline(deadline(made, period(made)));
             if (known != null) {
                 ended[0] = known.session;

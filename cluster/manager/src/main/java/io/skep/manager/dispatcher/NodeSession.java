@@ -1,6 +1,5 @@
 package io.skep.manager.dispatcher;
 
-import io.skep.wire.ProbePlan;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.skep.control.data.ExpectedPaths;
@@ -14,6 +13,7 @@ import io.skep.wire.AssignmentChange;
 import io.skep.wire.AssignmentsMessage;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
+import io.skep.wire.ProbePlan;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.SessionMessage;
 import io.skep.wire.WeightedPeer;
@@ -59,14 +59,14 @@ public final class NodeSession {
             String id,
             Supplier<List<WeightedPeer>> managers,
             ProxyConfigs proxyConfigs,
- ProbePlans probePlans,
+            ProbePlans probePlans,
             WindowsNodes windowsNodes,
             ManagerEnvironment ports) {
         this.nodeId = nodeId;
         this.id = id;
         this.managers = managers;
         this.proxyConfigs = proxyConfigs;
- this.probePlans = probePlans;
+        this.probePlans = probePlans;
         this.windowsNodes = windowsNodes;
         this.ports = ports;
         this.messages = new CoalescingTask(ports, Duration.ZERO, this::sendMessage);

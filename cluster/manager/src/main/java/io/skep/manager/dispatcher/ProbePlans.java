@@ -1,18 +1,18 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.proxy.ProbeLabel;
+import io.skep.control.proxy.ProbeRing;
+import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Event;
 import io.skep.store.Kind;
+import io.skep.wire.ProbePlan;
+import io.skep.wire.Service;
+import io.skep.wire.Task;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import io.skep.control.proxy.ProbeLabel;
-import io.skep.wire.ProbePlan;
-import io.skep.control.proxy.ProbeRing;
-import io.skep.control.proxy.RouteTable;
-import io.skep.wire.Service;
-import io.skep.wire.Task;
 
 /** Builds the nodes' plans for probes once per change, for all sessions of a manager. Thread-safe. */
 final class ProbePlans {
@@ -36,7 +36,8 @@ final class ProbePlans {
     }
 
     private static boolean isLabeled(ClusterState state, @Nullable Object object) {
-        return (object instanceof Task task ? state.services().get(task.getServiceId()) : object) instanceof Service service
+        return (object instanceof Task task ? state.services().get(task.getServiceId()) : object)
+                        instanceof Service service
                 && ProbeLabel.isOn(service);
     }
 
@@ -44,7 +45,8 @@ final class ProbePlans {
     synchronized @Nullable ProbePlan of(ClusterState state, String nodeId) {
         if (!services.equals(state.services())) {
             services = state.services();
-            labeled = state.services().values().stream().filter(ProbeLabel::isOn).toList();
+            labeled =
+                    state.services().values().stream().filter(ProbeLabel::isOn).toList();
         }
         if (labeled.isEmpty() && !RouteTable.settings(state).getEnabled()) {
             sources = List.of();
@@ -55,7 +57,9 @@ final class ProbePlans {
                 : List.of(state.nodes(), services, state.tasks(), state.table(Kind.STACK_UPDATE));
         if (!latest.equals(sources)) {
             ProbeRing ring = ProbeRing.of(state);
-            plans = ring.plans(labeled.stream().flatMap(service -> ring.ports(state, service).stream()).toList());
+            plans = ring.plans(labeled.stream()
+                    .flatMap(service -> ring.ports(state, service).stream())
+                    .toList());
             sources = latest;
         }
         return plans.get(nodeId);

@@ -1,7 +1,5 @@
 package io.skep.manager.dispatcher;
 
-import io.skep.wire.RouteProbe;
-import io.skep.control.proxy.RouteProbes;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.isolation.StackIsolation;
@@ -10,6 +8,7 @@ import io.skep.control.login.DashboardBackends;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.proxy.HostBackends;
 import io.skep.control.proxy.RouteFeatures;
+import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
@@ -20,6 +19,7 @@ import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyConfigUpdate;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxyRouteOrBuilder;
+import io.skep.wire.RouteProbe;
 import io.skep.wire.ServedCertificate;
 import io.skep.wire.Service;
 import java.util.HashMap;
@@ -114,7 +114,10 @@ final class ProxyConfigs {
         Map<String, Map<String, RouteProbe>> probes = new HashMap<>();
         for (ProxyRoute.Builder route : config.getRoutesBuilderList()) {
             Service service = state.services().get(route.getServiceId());
-            RouteProbe probe = probes.computeIfAbsent(route.getServiceId(), _ -> service == null ? RouteProbes.ofDevices(state) : RouteProbes.of(state, service)).get(RouteProbes.name(route));
+            RouteProbe probe = probes.computeIfAbsent(
+                            route.getServiceId(),
+                            _ -> service == null ? RouteProbes.ofDevices(state) : RouteProbes.of(state, service))
+                    .get(RouteProbes.name(route));
             if (probe != null) {
                 route.setProbe(probe);
             }

@@ -1,7 +1,5 @@
 package io.skep.api.system;
 
-import io.skep.wire.ProxyRoute;
-import io.skep.control.explain.RouteExplainer;
 import com.google.protobuf.Message;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
@@ -12,9 +10,11 @@ import io.skep.apitypes.status.Explanation;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.EditDistance;
 import io.skep.control.explain.Explainer;
+import io.skep.control.explain.RouteExplainer;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Node;
+import io.skep.wire.ProxyRoute;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.Comparator;
@@ -61,8 +61,9 @@ public final class WhyEndpoints {
         }
         ClusterState state = clusterProvider.cluster().read();
         ClusterState visible = authorizedView.apply(state);
-        RouteExplainer routes = new RouteExplainer(state, visible, clusterProvider.cluster().now());
- Object found = find(visible, routes, type, name);
+        RouteExplainer routes =
+                new RouteExplainer(state, visible, clusterProvider.cluster().now());
+        Object found = find(visible, routes, type, name);
         Explainer explainer =
                 new Explainer(state, visible, clusterProvider.cluster().now());
         Explanation explanation = switch (found) {

@@ -8,9 +8,6 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.KnownUsers;
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
-import io.skep.wire.Network;
-import io.skep.wire.NetworkAttachmentConfig;
-import io.skep.wire.NetworkSpec;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProxyRule;
 import io.skep.wire.ProxySettings;
@@ -30,8 +27,6 @@ final class LoginLabels {
     private static final Set<String> KEYWORDS = Set.of("all", "none");
     /** As names, these would admit nobody, and the owner would not see why. */
     private static final Set<String> BOOLEANS = Set.of("true", "false", "yes", "no", "on", "off");
-    /** The drivers of the networks on which LAN clients reach a task. */
-    private static final Set<String> LAN_DRIVERS = Set.of("macvlan", "ipvlan");
 
     private LoginLabels() {}
 
@@ -114,14 +109,9 @@ final class LoginLabels {
                         "remove that port, and name it in the label " + SkepLabel.PROXY_PORT.key());
             }
         }
-        for (NetworkAttachmentConfig config : Lookups.networksOf(spec)) {
-            Network network = Lookups.network(state, config.getTarget());
-            NetworkSpec attached = network == null ? NetworkSpec.getDefaultInstance() : network.getSpec();
-            String name = attached.getAnnotations().getName();
-            if (name.equals("host")
-                    || LAN_DRIVERS.contains(attached.getDriverConfig().getName())) {
-                throw bypass("the network " + name, "use an overlay network, or the app's own login");
-            }
+        List<String> networks = Lookups.lanNetworks(state, spec);
+        if (!networks.isEmpty()) {
+            throw bypass("the network " + networks.getFirst(), "use an overlay network, or the app's own login");
         }
     }
 
@@ -134,10 +124,8 @@ final class LoginLabels {
 
     static List<String> warnings(ClusterState state, ServiceSpec spec) {
         List<ProxyRule> rules = ProxyRules.of(spec);
-        Stream<String> open = rules.stream()
-                .filter(rule -> rule.getOptions().hasLogin())
-                .flatMap(guarded -> rules.stream().flatMap(other -> openCopy(rules, guarded, other).stream()));
-        return Stream.of(open.toList(), unreachableLogin(state, spec), unknownUsers(state, rules))
+
+        return Stream.of(unreachableLogin(state, spec), unknownUsers(state, rules))
                 .flatMap(List::stream)
                 .toList();
     }
@@ -150,36 +138,6 @@ final class LoginLabels {
         return state.dashboardLogins().isUnfiltered()
                 ? UserNames.loginWarnings(named, KnownUsers.names(state))
                 : List.of();
-    }
-
-    /** Returns a warning if another route leads to a guarded one's pages. Opening a whole second name is deliberate. */
-    private static Optional<String> openCopy(List<ProxyRule> rules, ProxyRule guarded, ProxyRule other) {
-        if (other.getOptions().hasLogin()
-                || other.getPort() != guarded.getPort()
-                || other.getOptions().getRedirect().startsWith("http")
-                || (other.getPath().isEmpty() && guarded.getPath().isEmpty())
-                || !isUnder(backendPath(guarded), backendPath(other))) {
-            return Optional.empty();
-        }
-        String path = other.getPath()
-                + backendPath(guarded).substring(backendPath(other).length());
-        return other.getHostsList().stream()
-                .filter(host -> rules.stream()
-                        .noneMatch(longer -> longer.getHostsList().contains(host)
-                                && longer.getPath().length() > other.getPath().length()
-                                && isUnder(path, longer.getPath())))
-                .findFirst()
-                .map(host -> host + path + " serves the pages of " + guarded.getHosts(0) + guarded.getPath()
-                        + " without a login; give it a login too"
-                        + (other.getOptions().getStripPath() ? ", or remove its option strip-path" : ""));
-    }
-
-    private static String backendPath(ProxyRule rule) {
-        return rule.getOptions().getStripPath() ? "" : rule.getPath();
-    }
-
-    private static boolean isUnder(String path, String prefix) {
-        return (path + "/").startsWith(prefix + "/");
     }
 
     /** Returns a warning if some of a service's clients cannot reach the login page. */

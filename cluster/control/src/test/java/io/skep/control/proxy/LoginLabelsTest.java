@@ -24,7 +24,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Creates services with the login's labels. */
@@ -113,25 +112,6 @@ final class LoginLabelsTest {
                 .putLabels("io.skep.network-mode", "service:web")
                 .putLabels("io.skep.proxy.login", "all");
         assertThatThrownBy(() -> create(joined)).hasMessageEndingWith("its login on service web");
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "x.path=/admin x.login=all www.host=b.home, b.home/admin",
-        "login=all x.path=/hook x.login=none x.options=strip-path, a.home/hook",
-        "x.path=/admin x.login=all y.path=/v1 y.options=strip-path, a.home/v1/admin",
-        "x.path=/admin x.login=all, ''",
-        "x.path=/admin x.login=all www.host=b.home www.port=81, ''",
-        "x.path=/admin x.login=all www.host=b.home www.redirect=https://a.home, ''",
-        "login=all x.path=/hook x.login=none, ''",
-        "login=all x.host=b.home x.login=none, ''"
-    })
-    void warnsOfAnOpenRouteToGuardedPages(String labels, String open) {
-        ServiceSpec spec = create(spec(labels.split(" ", -1)));
-        assertThat(LoginLabels.warnings(leader.state(), spec))
-                .filteredOn(warning -> warning.contains("without a login"))
-                .map(warning -> warning.split(" ", 2)[0])
-                .isEqualTo(open.isEmpty() ? List.of() : List.of(open));
     }
 
     @Test

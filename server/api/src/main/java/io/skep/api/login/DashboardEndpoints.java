@@ -2,7 +2,9 @@ package io.skep.api.login;
 
 import com.google.protobuf.Duration;
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.WideningGuard;
 import io.skep.api.http.ApiException;
+import io.skep.api.http.Call;
 import io.skep.api.http.Router;
 import io.skep.api.json.RoleJson;
 import io.skep.apitypes.None;
@@ -51,7 +53,7 @@ public final class DashboardEndpoints {
 
     public void addTo(Router router) {
         router.add(DashboardRoutes.STATUS, _ -> status());
-        router.add(DashboardRoutes.ENABLE, call -> enable(call.body()));
+        router.add(DashboardRoutes.ENABLE, call -> enable(call.raw(), call.body()));
         router.add(DashboardRoutes.DISABLE, _ -> disable());
         router.add(DashboardRoutes.INVITE, call -> invite(call.body()));
         router.add(DashboardRoutes.REVOKE, call -> revoke(call.path("name")));
@@ -89,19 +91,22 @@ public final class DashboardEndpoints {
                         .toList());
     }
 
-    private DashboardStatus enable(DashboardSettings in) throws CredentialException {
+    private DashboardStatus enable(Call call, DashboardSettings in) throws CredentialException {
         PinnedCertificate server = PinnedCertificate.create("skep dashboard");
         PinnedCertificate client = PinnedCertificate.create("skep proxy");
-        execute(UpdateDashboardLogins.newBuilder()
-                .setEnable(UpdateDashboardLogins.Enable.newBuilder()
-                        .setHost(in.name())
-                        .setPublic(in.isPublic())
-                        .setPublicLogin(in.publicLogin())
-                        .setKeys(DashboardKeys.newBuilder()
-                                .setServerCertificatePem(server.certificatePem())
-                                .setServerKeyPem(server.keyPem())
-                                .setClientCertificatePem(client.certificatePem())
-                                .setClientKeyPem(client.keyPem()))));
+        WideningGuard.execute(
+                clusterProvider,
+                call,
+                command -> command.getUpdateDashboardLoginsBuilder()
+                        .setEnable(UpdateDashboardLogins.Enable.newBuilder()
+                                .setHost(in.name())
+                                .setPublic(in.isPublic())
+                                .setPublicLogin(in.publicLogin())
+                                .setKeys(DashboardKeys.newBuilder()
+                                        .setServerCertificatePem(server.certificatePem())
+                                        .setServerKeyPem(server.keyPem())
+                                        .setClientCertificatePem(client.certificatePem())
+                                        .setClientKeyPem(client.keyPem()))));
         return status();
     }
 

@@ -32,6 +32,8 @@ const behaviours = {
   'root-500': at('/', status(500)),
   'root-redirect': at('/', status(302, { Location: 'https://login.example/' })),
   'root-stream': at('/', (response) => response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write(':\n\n')),
+  'root-long-poll': at('/', after(45)),
+  'websocket-or-close': (response) => response.destroy(),
   'get-only': (response) => (response.req.method === 'GET' ? ok : status(501))(response),
   'own-name-only': (response) => (response.req.headers.host?.endsWith('.home') ? ok(response) : response.destroy()),
   'long-poll': at('/page', after(45)),

@@ -85,19 +85,14 @@ final class AppScenarios {
             planned("move", AppScenarios::move),
             odd("root-401", OutageApp::routed),
             odd("root-404", OutageApp::routed),
-            odd("root-500", app -> app.withProbe("off").routed()),
+            odd("root-500", OutageApp::routed),
+            odd("root-long-poll", OutageApp::routed),
+            odd("websocket-or-close", AppScenarios::webSocket),
+            odd("websocket-only", AppScenarios::webSocket),
             odd("root-redirect", OutageApp::routed),
             odd("root-stream", OutageApp::routed),
             odd("get-only", OutageApp::routed),
             odd("own-name-only", OutageApp::routed),
-            odd(
-                    "websocket-only",
-                    app -> app.clientsSend(
-                                    "Connection: Upgrade",
-                                    "Upgrade: websocket",
-                                    "Sec-WebSocket-Version: 13",
-                                    "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==")
-                            .routed()),
             switching(
                     "long-poll",
                     Effect.NONE,
@@ -170,6 +165,15 @@ final class AppScenarios {
                 .findFirst()
                 .orElseThrow();
         return app.clientsSend(header).with("--label=io.skep.proxy.login=all").routed();
+    }
+
+    private static List<Entrance> webSocket(OutageApp app) {
+        return app.clientsSend(
+                        "Connection: Upgrade",
+                        "Upgrade: websocket",
+                        "Sec-WebSocket-Version: 13",
+                        "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==")
+                .routed();
     }
 
     private static List<Entrance> worker(OutageApp app) {

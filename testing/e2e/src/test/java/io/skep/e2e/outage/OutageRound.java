@@ -251,10 +251,11 @@ final class OutageRound {
                 lastFailing = now();
                 return false;
             }
-            if (!findings().isEmpty() && !hasPassed(lastFailing.plus(OVERDUE))) {
+            // An app that stays odd may keep its warning.
+            List<StatusEntry> left = scenario.effect() == Effect.NONE ? List.of() : findings();
+            if (!left.isEmpty() && !hasPassed(lastFailing.plus(OVERDUE))) {
                 return false;
             }
-            List<StatusEntry> left = findings();
             if (!left.isEmpty()) {
                 left.forEach(finding -> report("90 s after the recovery, still " + describe(finding)));
                 return true;

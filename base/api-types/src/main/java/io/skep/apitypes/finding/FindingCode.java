@@ -208,7 +208,7 @@ public enum FindingCode {
     GIT_SUSPENDED(Category.GIT),
     /** A commit failed to deploy. */
     GIT_DEPLOYMENT_FAILED(Category.GIT),
-    /** A commit waits, because it would leave data behind. */
+    /** A commit waits, because it would leave data behind or widen access. */
     GIT_DEPLOYMENT_WAITING(Category.GIT),
     /** A followed repository cannot be read. */
     GIT_UNREACHABLE(Category.GIT),

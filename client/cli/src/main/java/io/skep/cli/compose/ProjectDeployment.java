@@ -258,6 +258,8 @@ final class ProjectDeployment {
 
     private ComposeDeployer deployer(StackPlan plan) throws IOException {
         StackApi api = session.api();
+        // Ask before an attached command takes Ctrl-C for a request to stop the project.
+        api.confirmWidenings(plan.widenings());
         ComposeDeployer deployer = new ComposeDeployer(
                 api,
                 new ClientSideEngine(api, session::progress),

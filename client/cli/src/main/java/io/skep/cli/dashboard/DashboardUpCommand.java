@@ -40,7 +40,7 @@ final class DashboardUpCommand implements Callable<Integer> {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask on a terminal before a new name makes the passkeys unusable")
+            description = "Do not ask on a terminal before a new name makes the passkeys unusable, or access widens")
     private boolean confirmed;
 
     DashboardUpCommand(CommandContext terminal) {

@@ -43,7 +43,7 @@ public record Entrance(Owner owner, Via via, String address, Audience audience, 
      */
     public record Target(int port, boolean udp, String path) {
         boolean includes(Target other) {
-            return port == 0 || (port == other.port && udp == other.udp && isUnder(other.path, path));
+            return (port == 0 || (port == other.port && udp == other.udp)) && isUnder(other.path, path);
         }
     }
 

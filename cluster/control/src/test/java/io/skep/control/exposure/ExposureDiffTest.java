@@ -123,6 +123,30 @@ final class ExposureDiffTest {
         assertThat(addresses(stack.warningsOf(command))).isEqualTo("nas.org");
     }
 
+    @Test
+    void theDashboardAndItsLoginPageOpenSeparately() {
+        stack.warningsOf(dashboard("skep.org", false, false));
+        assertThat(addresses(stack.warningsOf(dashboard("skep.org", false, true))))
+                .isEqualTo("the login page of skep.org");
+        Exposure exposure = Exposure.of(stack.state());
+        assertThat(exposure.entrances())
+                .hasSize(2)
+                .allMatch(entrance -> exposure.bypasses(entrance).isEmpty());
+        assertThat(addresses(stack.warningsOf(dashboard("other.org", true, false))))
+                .startsWith("other.org");
+    }
+
+    private static Command.Builder dashboard(String name, boolean isPublic, boolean publicLogin) {
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateDashboardLoginsBuilder()
+                .getEnableBuilder()
+                .setHost(name)
+                .setPublic(isPublic)
+                .setPublicLogin(publicLogin)
+                .getKeysBuilder();
+        return command;
+    }
+
     private static String addresses(List<String> warnings) {
         return warnings.stream()
                 .map(warning -> warning.replaceAll("https://| (opens|is open) to .*", ""))

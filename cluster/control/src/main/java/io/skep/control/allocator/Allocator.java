@@ -78,6 +78,7 @@ public final class Allocator implements Loop {
     private boolean somethingReleased;
 
     public Allocator(ClusterState state) {
+        networks.former().load(state);
         for (Network network : oldestFirst(Kind.NETWORK, state.networks().values())) {
             networks.add(network);
             dirtyNetworks.add(network.getId());
@@ -119,7 +120,7 @@ public final class Allocator implements Loop {
         }
         Event<Service> service = event.as(Kind.SERVICE);
         if (service != null) {
-            observeService(service);
+            observeService(service, state);
         }
         Event<Task> task = event.as(Kind.TASK);
         if (task != null) {
@@ -157,7 +158,7 @@ public final class Allocator implements Loop {
                 .anyMatch(attachment -> attachment.getNetwork().getId().equals(networkId));
     }
 
-    private void observeService(Event<Service> event) {
+    private void observeService(Event<Service> event, ClusterState state) {
         Service before = event.before();
         Service after = event.after();
         String owner = serviceOwner(event.id());
@@ -175,6 +176,7 @@ public final class Allocator implements Loop {
             for (Endpoint.VirtualIP address : before.getEndpoint().getVirtualIpsList()) {
                 if (!kept.getVirtualIpsList().contains(address)) {
                     somethingReleased |= networks.release(address.getNetworkId(), List.of(address.getAddr()), owner);
+                    networks.former().add(before, address, state);
                 }
             }
             for (PortConfig port : before.getEndpoint().getPortsList()) {
@@ -260,6 +262,7 @@ public final class Allocator implements Loop {
         drain(transaction, dirtyServices, id -> allocateService(transaction, id));
         drain(transaction, dirtyTasks, id -> allocateTask(transaction, id, now));
         drain(transaction, dirtyNodes, id -> allocateNode(transaction, id));
+        networks.former().save(transaction);
     }
 
     @Override
@@ -375,7 +378,7 @@ public final class Allocator implements Loop {
                             .filter(known -> networks.claim(networkId, known, owner))
                             .orElse(null);
                     if (address == null) {
-                        address = networks.allocateIpv4(network, owner);
+                        address = networks.allocateVip(network, service, owner);
                     }
                     takenAddresses.put(networkId, address);
                 }

@@ -70,6 +70,11 @@ public final class NetworkAllocator {
 
     private final Map<Long, String> vniOwners = new HashMap<>();
     private long nextVni = VNI_FIRST;
+    private final FormerAddresses former = new FormerAddresses();
+
+    FormerAddresses former() {
+        return former;
+    }
 
     public static boolean isNodeLocal(String driver) {
         return NODE_LOCAL_DRIVERS.contains(driver);
@@ -173,9 +178,25 @@ public final class NetworkAllocator {
                         new Fixed(network.getSpec().getAnnotations().getName(), address));
     }
 
+    private boolean isWithheld(Network network, InetAddress address) {
+        return reserved.getOrDefault(network.getId(), Set.of()).contains(address) || isFixed(network, address);
+    }
+
+    /** The former addresses of services are used last. */
     private @Nullable String allocateFree(SubnetAddressPool pool, Network network, String owner) {
-        Set<InetAddress> byLabel = reserved.getOrDefault(network.getId(), Set.of());
-        return pool.allocate(owner, address -> byLabel.contains(address) || isFixed(network, address));
+        String unused = pool.allocate(
+                owner, address -> isWithheld(network, address) || former.contains(network.getId(), address));
+        return unused != null ? unused : pool.allocate(owner, address -> isWithheld(network, address));
+    }
+
+    /** Allocates a service's virtual IP: the one that its name had before, if that is free. */
+    String allocateVip(Network network, Service service, String owner) throws AllocationException {
+        String address = former.of(service, network.getId()).orElse(null);
+        return address != null
+                        && !isWithheld(network, Subnet.parseHost(address))
+                        && claim(network.getId(), address, owner)
+                ? address
+                : allocateIpv4(network, owner);
     }
 
     /** Returns the owner of an address, or null if it is free. */

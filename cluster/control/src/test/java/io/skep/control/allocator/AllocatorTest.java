@@ -36,6 +36,7 @@ class AllocatorTest {
     private final ReplicatedTestState world =
             world(node("n1").build(), node("n2").build());
     private TestLeader leader = new TestLeader(world, ids(1));
+    private int created;
 
     @BeforeEach
     void createPredefinedNetworks() {
@@ -364,5 +365,45 @@ class AllocatorTest {
         leader.change(transaction ->
                 transaction.remove(Kind.NETWORK, networkNamed("a").getId()));
         assertThat(networkNamed("c").getIpam().getConfigs(0).getSubnet()).isEqualTo("192.168.0.0/26");
+    }
+
+    private String vipOfNew(String name, String networkId) {
+        Service service = put(attached(name, networkId).setId(name + "-" + ++created));
+        return service.getEndpoint().getVirtualIps(0).getAddr();
+    }
+
+    private void remove(String name) {
+        String id = requireNonNull(world.state().services().byName(name)).getId();
+        leader.change(transaction -> transaction.remove(Kind.SERVICE, id));
+    }
+
+    @Test
+    void aNameGetsItsVirtualIpBackFromAnotherLeader() {
+        put(network("shop"));
+        String address = vipOfNew("web", "shop-id");
+        remove("web");
+        leader = new TestLeader(world, ids(3));
+        assertThat(vipOfNew("other", "shop-id")).isNotEqualTo(address);
+        assertThat(vipOfNew("web", "shop-id")).isEqualTo(address);
+    }
+
+    @Test
+    void aServiceGetsItsVirtualIpBackAfterComposeDown() {
+        put(network("shop"));
+        Service up = put(attached("web", "shop-id"));
+        Service down = put(up.toBuilder().setDown(true).clearEndpoint());
+        assertThat(put(down.toBuilder().clearDown()).getEndpoint()).isEqualTo(up.getEndpoint());
+    }
+
+    @Test
+    void formerAddressesAreBounded() {
+        put(network("shop"));
+        for (int i = 0; i <= FormerAddresses.ADDRESSES_MAX; i++) {
+            var _ = vipOfNew("web" + i, "shop-id");
+            remove("web" + i);
+        }
+        assertThat(requireNonNull(world.state().cluster()).getFormerAddressesList())
+                .hasSize(FormerAddresses.ADDRESSES_MAX)
+                .noneMatch(entry -> entry.getServiceName().equals("web0"));
     }
 }

@@ -170,7 +170,7 @@ public final class Main implements Runnable {
         all.put("registry", () -> RegistryCommand.commandLine(terminal));
         all.put("restore", () -> FormerSpelling.of("restore", new RestoreCommand(terminal)));
         all.put("secret", () -> SecretCommand.commandLine(terminal));
-        all.put("status", () -> new CommandLine(new StatusCommand(terminal)));
+        all.put("status", () -> StatusCommand.commandLine(terminal));
         all.put("start", () -> LifecycleCommand.start(terminal));
         all.put("stop", () -> LifecycleCommand.stop(terminal));
         all.put("restart", () -> LifecycleCommand.restart(terminal));

@@ -38,6 +38,7 @@ import io.skep.api.proxy.ProxyEndpoints;
 import io.skep.api.remote.ClusterBuildNodes;
 import io.skep.api.remote.RemoteContainers;
 import io.skep.api.remote.SwarmContainerList;
+import io.skep.api.status.AcknowledgementEndpoints;
 import io.skep.api.status.DaemonLogEndpoints;
 import io.skep.api.status.NotificationEndpoints;
 import io.skep.api.status.StatusEndpoints;
@@ -69,6 +70,7 @@ import io.skep.api.system.SettingProgressEndpoints;
 import io.skep.api.system.SystemEndpoints;
 import io.skep.api.system.UnsupportedEndpoints;
 import io.skep.api.system.WhyEndpoints;
+import io.skep.api.usage.AvailabilityEndpoints;
 import io.skep.api.usage.UsageHistoryEndpoints;
 import io.skep.api.volume.ClusterVolumeEndpoints;
 import io.skep.api.volume.ProjectNodeEndpoint;
@@ -114,7 +116,14 @@ public final class Routes {
         new RegistryAdminEndpoints(new ClusterProvider(node), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
         new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity(), (_, hint) -> hint).addTo(router);
-        new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true, (_, hint) -> hint)
+        StatusEndpoints status =
+                new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true, (_, hint) -> hint);
+        status.addTo(router);
+        new AcknowledgementEndpoints(
+                        new ClusterProvider(node),
+                        new ClusterProvider(node),
+                        status,
+                        () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()))
                 .addTo(router);
         new FileTreeEndpoints(node, _ -> true).addTo(router);
         new StackImageEndpoints(
@@ -172,12 +181,18 @@ public final class Routes {
                         hints)
                 .addTo(router);
         // Without a quorum the state may be older than the rules.
-        new StatusEndpoints(
-                        node,
-                        engine.hostname(),
-                        state -> AuthorizedView.of(state, CallerPermissions.of(node.access(), caller)),
-                        isAdministrator,
-                        hints)
+        StatusEndpoints status = new StatusEndpoints(
+                node,
+                engine.hostname(),
+                state -> AuthorizedView.of(state, CallerPermissions.of(node.access(), caller)),
+                isAdministrator,
+                hints);
+        status.addTo(router);
+        new AcknowledgementEndpoints(
+                        new ClusterProvider(node),
+                        new ClusterProvider(seen),
+                        status,
+                        () -> CallerPermissions.of(node.access(), caller))
                 .addTo(router);
         new FileTreeEndpoints(
                         node,
@@ -212,6 +227,7 @@ public final class Routes {
     private static void addFilesAndHistory(
             Router router, EngineInfo engine, SwarmNode node, Supplier<CallerPermissions> permissions) {
         new UsageHistoryEndpoints(new ClusterProvider(node), permissions).addTo(router);
+        new AvailabilityEndpoints(new ClusterProvider(node), engine.dataRoot(), permissions).addTo(router);
         new VolumeFileEndpoints(
                         node,
                         cluster -> new ManagerBackupCluster(node, cluster, null),

@@ -7,6 +7,7 @@ import io.skep.api.NodeCallHandler;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.backend.EngineInfo;
 import io.skep.api.backup.ManagerBackupCluster;
+import io.skep.api.usage.AvailabilityRunner;
 import io.skep.api.usage.UsageHistory;
 import io.skep.api.usage.UsageSampler;
 import io.skep.api.volume.DataCheckRunner;
@@ -48,6 +49,7 @@ import io.skep.node.NodeSettings;
 import io.skep.node.SettingChecks;
 import io.skep.node.SwarmNode;
 import io.skep.node.TrustedClock;
+import io.skep.notify.AcknowledgementRunner;
 import io.skep.notify.NotificationRunner;
 import io.skep.notify.NotificationSender;
 import io.skep.proxy.NodeProxy;
@@ -233,7 +235,7 @@ final class Daemon {
         if (configuration.tls().mode() == TlsMode.MUTUAL) {
             schedule(DockerApiMonitor.PERIOD, new DockerApiMonitor(node, this::apiCertificates, conditions)::check);
         }
-        startRunners(node, engine, server, restic);
+        startRunners(node, engine, server, restic, usage);
         RouteSampler routes = new RouteSampler(
                 proxy, new RouteCounters(configuration.execRoot().resolve("proxy")), usage);
         scheduleWithProxy(RouteSampler.PERIOD, routes::check);
@@ -286,7 +288,8 @@ final class Daemon {
     }
 
     /** Registers the work that runs on the leader. */
-    private void startRunners(NodeRunner node, @Nullable Engine engine, ApiServer server, ResticDirectories restic) {
+    private void startRunners(
+            NodeRunner node, @Nullable Engine engine, ApiServer server, ResticDirectories restic, UsageHistory usage) {
         Supplier<String> nodeId = () -> node.status().nodeId();
         SteadyClock clock = new SteadyClock(Clock.systemUTC());
         RunnerHost host = register(
@@ -299,6 +302,8 @@ final class Daemon {
         host.add(new NotificationRunner(new NotificationSender(new HostCertificates(System.getenv())), nodeId, clock));
         host.add(new CertificateRunner(MemoryTurns.HOST));
         host.add(new DataCheckRunner());
+        host.add(new AcknowledgementRunner(nodeId, clock));
+        host.add(new AvailabilityRunner(usage, nodeId));
         host.add(new ImageUpdateRunner(configuration.engine().registries(), System.getenv()));
         host.add(new FollowRunner(configuration.dataRoot(), configuration.execRoot(), server::listenAs));
         schedule(RunnerHost.PERIOD, () -> host.check(node.cluster()));

@@ -5,11 +5,17 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.apitypes.finding.Finding;
 import io.skep.common.NodeCondition;
+import io.skep.common.Times;
+import io.skep.control.explain.Acknowledgements;
 import io.skep.control.model.CommandException;
 import io.skep.manager.runner.FakeManager;
 import io.skep.store.Kind;
+import io.skep.wire.Acknowledgement;
+import io.skep.wire.ChangeAcknowledgements;
 import io.skep.wire.ChannelSettings;
+import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeStatus;
@@ -17,6 +23,8 @@ import io.skep.wire.Notification;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +68,50 @@ final class ChannelWorkerTest {
         assertThat(channels.attempts)
                 .extracting(Notification::getEvent)
                 .containsExactly(Notification.Event.PROBLEM, Notification.Event.RESOLVED);
+    }
+
+    private void acknowledge(UnaryOperator<Acknowledgement.Builder> edit) {
+        Finding finding = ClusterFindings.onLeader(manager.localState(), manager.members(), "", manager.now())
+                .getFirst();
+        var _ = manager.execute(Command.newBuilder()
+                .setChangeAcknowledgements(ChangeAcknowledgements.newBuilder()
+                        .addAdd(edit.apply(Acknowledgements.of(finding).toBuilder())))
+                .build());
+    }
+
+    @Test
+    void anAcknowledgedProblemIsAnnouncedWhenItsTimeIsUp() throws InterruptedException {
+        putNode(NodeStatus.State.DOWN);
+        acknowledge(each -> each.setUntil(Times.of(manager.now().plus(ofMinutes(10)))));
+        run(ofMinutes(10));
+        assertThat(channels.attempts).isEmpty();
+
+        run(ofMinutes(2));
+        assertThat(channels.attempts)
+                .map(Notification::getBody)
+                .singleElement()
+                .asString()
+                .endsWith("Code: node_unavailable");
+    }
+
+    @Test
+    void anAcknowledgedConditionOutlastsARebootButNotItsRepair() throws InterruptedException {
+        AcknowledgementRunner runner = new AcknowledgementRunner(() -> "", manager::now);
+        Supplier<List<Acknowledgement>> ended =
+                () -> runner.ended(manager.localState(), manager.members(), manager.now());
+        NodeConditionReport condition = NodeConditionReport.newBuilder()
+                .setType(NodeCondition.Type.UNDERVOLTAGE.id())
+                .build();
+        putNode(NodeStatus.State.READY, condition);
+        acknowledge(each -> each);
+
+        putNode(NodeStatus.State.DOWN, condition);
+        assertThat(ended.get()).isEmpty();
+        run(ofMinutes(5));
+        putNode(NodeStatus.State.READY);
+        assertThat(ended.get()).isEmpty();
+        run(ofMinutes(2));
+        assertThat(ended.get()).hasSize(1);
     }
 
     @Test

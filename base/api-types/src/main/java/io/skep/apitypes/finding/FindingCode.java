@@ -117,6 +117,8 @@ public enum FindingCode {
     SERVICE_CRASH_LOOP(Category.SERVICE),
     /** A service was stopped on request. */
     SERVICE_STOPPED(Category.SERVICE),
+    /** Tasks of a service are missing for a backup, a move, a restart or other planned work. */
+    SERVICE_INTERRUPTED(Category.SERVICE),
     /** A global service cannot run on some nodes. */
     SERVICE_SKIPS_NODES(Category.SERVICE),
     /** A rollback closed a cycle of dependencies, which are ignored. */

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param more the number of others
  * @param operations the operations on data that run or wait. They do not change {@code Healthy}
  * @param apps whether each app would survive the loss of a node. That does not change {@code Healthy}
+ * @param acknowledged up to 100 acknowledged findings and notices. They are in no other list, and do not change
+ *     {@code Healthy}
  */
 public record StatusReport(
         boolean healthy,
@@ -34,7 +36,8 @@ public record StatusReport(
         List<StatusEntry> findings,
         int more,
         @OmitEmpty List<DataOperation> operations,
-        @OmitEmpty List<AppVerdict> apps) {
+        @OmitEmpty List<AppVerdict> apps,
+        @OmitEmpty List<StatusEntry> acknowledged) {
     /**
      * The Raft quorum. The counts are present only if the caller sees all managers.
      *

@@ -2,6 +2,7 @@ package io.skep.apitypes.status;
 
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
+import java.util.List;
 
 /** Diagnostics. */
 public final class StatusRoutes {
@@ -43,6 +44,27 @@ public final class StatusRoutes {
      */
     public static final ApiRoute<None, None, None> ROTATE_NETWORK_KEYS =
             ApiRoute.of("POST", "/skep/network/rotate-keys");
+
+    /**
+     * Lists the <a href="../operations/monitoring.md#acknowledge-a-finding">acknowledgements</a> in the caller's scope.
+     */
+    public static final ApiRoute<None, None, List<AcknowledgementSummary>> ACKNOWLEDGEMENTS =
+            ApiRoute.of("GET", "/skep/acknowledgements").returnsList(AcknowledgementSummary.class);
+
+    /**
+     * Acknowledges findings, and returns the new acknowledgements. An operator may do that for the stacks, services and
+     * volumes in its scope. The status is 404 if nothing matches.
+     */
+    public static final ApiRoute<None, AcknowledgementRequest, List<AcknowledgementSummary>> ACKNOWLEDGE = ApiRoute.of(
+                    "POST", "/skep/acknowledgements")
+            .takes(AcknowledgementRequest.class)
+            .returnsList(AcknowledgementSummary.class);
+
+    /** Removes acknowledgements, and returns them. The status is 404 if nothing matches. */
+    public static final ApiRoute<None, AcknowledgementRemoval, List<AcknowledgementSummary>> UNACKNOWLEDGE =
+            ApiRoute.of("POST", "/skep/acknowledgements/remove")
+                    .takes(AcknowledgementRemoval.class)
+                    .returnsList(AcknowledgementSummary.class);
 
     private StatusRoutes() {}
 }

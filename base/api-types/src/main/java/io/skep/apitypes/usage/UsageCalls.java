@@ -14,5 +14,9 @@ public final class UsageCalls {
             .withQuery(NodeUsageQuery.class)
             .returnsBytes("application/x-protobuf");
 
+    /** Returns a manager's {@code AvailabilityLog} message. */
+    public static final ApiRoute<None, None, None> AVAILABILITY =
+            ApiRoute.of("GET", "/skep/local-usage/availability").returnsBytes("application/x-protobuf");
+
     private UsageCalls() {}
 }

@@ -21,5 +21,14 @@ public final class UsageRoutes {
             .withQuery(UsageHistoryReport.Query.class)
             .returns(UsageHistoryReport.class);
 
+    /**
+     * Returns whether each app answers now, and its <a href="../operations/monitoring.md#availability">availability</a>
+     * in the last 30 days, for {@code skep status history}. It works without a quorum.
+     */
+    public static final ApiRoute<AvailabilityReport.Query, None, AvailabilityReport> AVAILABILITY = ApiRoute.of(
+                    "GET", "/skep/availability")
+            .withQuery(AvailabilityReport.Query.class)
+            .returns(AvailabilityReport.class);
+
     private UsageRoutes() {}
 }

@@ -3,7 +3,9 @@ package io.skep.cli.status;
 import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.apitypes.balance.AppVerdict;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.StatusEntry;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.status.StatusReport;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.command.CommandContext;
@@ -47,8 +49,16 @@ public final class StatusCommand implements Callable<Integer> {
             description = "Show the causes and fixes of all findings, not only of the first " + DETAILED_MAX)
     private boolean all;
 
-    public StatusCommand(CommandContext terminal) {
+    private StatusCommand(CommandContext terminal) {
         this.terminal = terminal;
+    }
+
+    public static CommandLine commandLine(CommandContext terminal) {
+        return new CommandLine(new StatusCommand(terminal))
+                .addSubcommand(new AvailabilityCommand(terminal))
+                .addSubcommand(new AcknowledgeCommand(terminal))
+                .addSubcommand(new AcknowledgementListCommand(terminal))
+                .addSubcommand(new UnacknowledgeCommand(terminal));
     }
 
     @Override
@@ -90,20 +100,39 @@ public final class StatusCommand implements Callable<Integer> {
             out.println("and " + more + " more");
         }
         printNotices(notices, all, out);
+        printAcknowledged(status.acknowledged(), all, out);
         if (findings.size() > detailed || (!notices.isEmpty() && !all)) {
             out.println();
             out.println("For all fixes, run: skep status --all");
         }
     }
 
-    /** A finding about the whole cluster has no object. */
+    private static void printAcknowledged(List<StatusEntry> acknowledged, boolean all, PrintWriter out) {
+        if (acknowledged.isEmpty()) {
+            return;
+        }
+        out.println();
+        if (all) {
+            acknowledged.forEach(finding -> out.println(headline("ACKED", finding)));
+        } else {
+            out.println(acknowledged.size() + (acknowledged.size() == 1 ? " finding is" : " findings are")
+                    + " acknowledged; see skep status --all");
+        }
+    }
+
     static String headline(StatusEntry finding) {
+        return headline(finding.severity().name(), finding);
+    }
+
+    /** A finding about the whole cluster has no object, and that of an older manager has no code. */
+    private static String headline(String label, StatusEntry finding) {
         String object = (printable(finding.objectType()) + " " + printable(finding.name())).strip();
-        return "%-9s %s%s"
+        return "%-9s %s%s%s"
                 .formatted(
-                        finding.severity(),
+                        label,
                         object.isEmpty() ? "" : object + ": ",
-                        printable(UserErrorText.clean(finding.message())));
+                        printable(UserErrorText.clean(finding.message())),
+                        finding.code() == FindingCode.UNKNOWN ? "" : " [" + JsonEnums.name(finding.code()) + "]");
     }
 
     private static void printNotices(List<StatusEntry> notices, boolean all, PrintWriter out) {

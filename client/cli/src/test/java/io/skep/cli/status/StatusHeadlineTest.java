@@ -12,6 +12,6 @@ final class StatusHeadlineTest {
     void aNoticeAboutTheClusterHasNoEmptySubject() {
         Finding notice = Finding.of(FindingCode.REBOOT_IN_PROGRESS, "a reboot of the hosts is in progress");
         assertThat(StatusCommand.headline(StatusEntry.of(notice)))
-                .isEqualTo("NOTICE    a reboot of the hosts is in progress");
+                .isEqualTo("NOTICE    a reboot of the hosts is in progress [reboot_in_progress]");
     }
 }

@@ -140,7 +140,12 @@ record RebootImpact(ApiClient api) {
         if (status.catchingUp()) {
             throw new IOException("the manager is catching up");
         }
-        for (StatusEntry finding : status.findings()) {
+        // A reboot waits for an app to return, even if its owner wants no alarm about it.
+        List<StatusEntry> findings = new ArrayList<>(status.findings());
+        status.acknowledged().stream()
+                .filter(finding -> finding.severity() != Finding.Severity.NOTICE)
+                .forEach(findings::add);
+        for (StatusEntry finding : findings) {
             if (watched.contains(finding.id())
                     && (finding.kind() == Finding.Category.SERVICE || finding.kind() == Finding.Category.CONDITION)) {
                 problems.put(finding.id(), finding.name() + ": " + finding.message());

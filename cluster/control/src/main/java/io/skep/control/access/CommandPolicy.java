@@ -117,6 +117,11 @@ public final class CommandPolicy {
             case UPDATE_IMAGE_WATCHES -> imageUpdates(command.getUpdateImageWatches());
             case CHANGE_ONE_OFF_TASK -> oneOff(command.getChangeOneOffTask());
             case CHANGE_ACTIVITY -> activity(command.getChangeActivity());
+            case CHANGE_ACKNOWLEDGEMENTS ->
+                AcknowledgementPolicy.allows(state, rights, command.getChangeAcknowledgements())
+                        ? null
+                        : denied(
+                                "the finding is not about a stack, service or volume in your operator scope; ask an administrator");
             case ROTATE_DATA -> rotate(command.getRotateData());
             case UPDATE_FOLLOWED_STACKS -> {
                 String reason = FollowPolicy.denial(rights, command.getUpdateFollowedStacks());

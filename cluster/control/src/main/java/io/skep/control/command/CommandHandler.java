@@ -178,6 +178,7 @@ public final class CommandHandler {
             case CHANGE_STACK_UPDATE -> stackUpdates.execute(transaction, now, command);
             case UPDATE_IMAGE_WATCHES -> ImageWatchCommands.execute(transaction, now, command, stackUpdates);
             case UPDATE_FOLLOWED_STACKS -> FollowedStackCommands.execute(transaction, now, command);
+            case CHANGE_ACKNOWLEDGEMENTS -> AcknowledgementCommands.execute(transaction, now, command);
             case CHANGE_STACK_PROTECTION -> protections.execute(transaction, command);
             case KIND_NOT_SET ->
                 throw new CommandException(

@@ -166,6 +166,7 @@ public final class FeatureGate {
                 command.getChangeOneOffTask().getCreate().hasVariant()
                         ? new Feature("running a command with another spec", FeatureLevel.DATA_ACTIVITIES)
                         : new Feature("skep run", FeatureLevel.OBSERVED_APPS);
+            case CHANGE_ACKNOWLEDGEMENTS -> new Feature("acknowledging a finding", FeatureLevel.DATA_ACTIVITIES);
             case CHANGE_STACK_PROTECTION ->
                 command.getChangeStackProtection().hasDisable()
                         ? null

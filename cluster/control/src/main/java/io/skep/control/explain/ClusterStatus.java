@@ -213,6 +213,15 @@ public final class ClusterStatus {
             ServiceHealth health = ServiceHealth.of(state, service, now);
             if (health.state() == ServiceHealth.State.HEALTHY) {
                 healthy++;
+            } else if (health.plannedStop() != null) {
+                findings.add(new Finding(
+                                FindingCode.SERVICE_INTERRUPTED,
+                                Severity.NOTICE,
+                                FindingSubjects.of(service),
+                                health.running() + "/" + health.desired() + " tasks running, because "
+                                        + health.plannedStop(),
+                                why(service))
+                        .silent());
             } else {
                 unhealthy.add(Map.entry(service, health));
             }
@@ -292,7 +301,7 @@ public final class ClusterStatus {
                 hints));
     }
 
-    private static FindingCode code(Service service, ServiceHealth health) {
+    static FindingCode code(Service service, ServiceHealth health) {
         if (TaskStates.isJob(service)) {
             JobRun failed = ServiceHealth.failedRun(service);
             if (failed == null) {

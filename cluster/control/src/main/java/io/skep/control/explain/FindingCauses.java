@@ -4,6 +4,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Category;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
+import io.skep.apitypes.json.JsonEnums;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.dependency.Dependency;
@@ -82,14 +83,22 @@ public final class FindingCauses {
     /** Returns a problem for each finding, most important first. */
     public static List<ObservedProblem> problems(ClusterState state, List<Finding> findings, Instant now) {
         List<Finding> sorted = new ArrayList<>(findings);
-        // The status omits the conditions of a node that is down, but they are not resolved.
-        state.nodes().values().stream()
-                .filter(node -> !isReady(node))
-                .forEach(node -> ClusterConditions.of(state, node)
-                        .forEach(condition -> sorted.add(ClusterStatus.finding(FindingSubjects.of(node), condition)
-                                .silent())));
+        sorted.addAll(conditionsOfAbsentNodes(state));
+        // A silent finding is nobody's cause, so the effects of an acknowledged one are still announced.
+        Acknowledgements acknowledgements = new Acknowledgements(state, now);
+        sorted.replaceAll(finding -> acknowledgements.cover(finding) ? finding.silent() : finding);
         sorted.sort(Finding.ORDER);
         return new FindingCauses(state, sorted, now).group(sorted);
+    }
+
+    /** The status omits the conditions of a node that is down, but they are not resolved. */
+    public static List<Finding> conditionsOfAbsentNodes(ClusterState state) {
+        return state.nodes().values().stream()
+                .filter(node -> !isReady(node))
+                .flatMap(node -> ClusterConditions.of(state, node).stream()
+                        .map(condition -> ClusterStatus.finding(FindingSubjects.of(node), condition)
+                                .silent()))
+                .toList();
     }
 
     private void index(Finding finding) {
@@ -263,12 +272,13 @@ public final class FindingCauses {
                     case NOTICE -> Notification.Severity.INFO;
                 },
                 NotificationText.describe(
-                        (subject.equals(Subject.CLUSTER) ? "" : subject.type() + " " + subject.name() + ": ")
-                                + DumpFailure.withoutOutput(finding.message()),
-                        details,
-                        finding.hints().stream()
-                                .map(hint -> hint.text() + "\n" + hint.command())
-                                .toList()),
+                                (subject.equals(Subject.CLUSTER) ? "" : subject.type() + " " + subject.name() + ": ")
+                                        + DumpFailure.withoutOutput(finding.message()),
+                                details,
+                                finding.hints().stream()
+                                        .map(hint -> hint.text() + "\n" + hint.command())
+                                        .toList())
+                        + "\nCode: " + JsonEnums.name(finding.code()),
                 handling);
     }
 

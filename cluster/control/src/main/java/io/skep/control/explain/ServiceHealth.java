@@ -25,9 +25,15 @@ import org.jspecify.annotations.Nullable;
  * @param running the slots with a running task
  * @param example a task that shows why the service is not healthy, if it has one
  * @param outages one for each slot that runs, but that clients cannot reach
+ * @param plannedStop why tasks are missing, if that is planned and the only fault
  */
 public record ServiceHealth(
-        State state, long desired, long running, @Nullable Task example, List<TaskOutage> outages) {
+        State state,
+        long desired,
+        long running,
+        @Nullable Task example,
+        List<TaskOutage> outages,
+        @Nullable String plannedStop) {
     /** A slot with this many recent failures is in a crash loop, even while its task runs. */
     private static final int CRASH_LOOP_FAILURES = 3;
 
@@ -43,18 +49,34 @@ public record ServiceHealth(
 
     private static final class Slot {
         private Task newest;
+        private @Nullable Task previous;
         private boolean running;
         private boolean reachable;
         private @Nullable TaskOutage outage;
         private boolean completed;
         private int recentFailures;
+        private int recentRejections;
 
         Slot(Task first) {
             newest = first;
         }
 
+        void add(Task task) {
+            Instant created = TaskStates.createdAt(task);
+            if (created.isAfter(TaskStates.createdAt(newest))) {
+                previous = newest;
+                newest = task;
+            } else if (!task.getId().equals(newest.getId())
+                    && (previous == null || created.isAfter(TaskStates.createdAt(previous)))) {
+                previous = task;
+            }
+        }
+
+        /** A task that runs shows that the cause of earlier rejections is gone, but may still crash. */
         boolean isCrashLooping() {
-            return !completed && recentFailures >= CRASH_LOOP_FAILURES && TaskStates.isDesired(newest);
+            return !completed
+                    && recentFailures + (running ? 0 : recentRejections) >= CRASH_LOOP_FAILURES
+                    && TaskStates.isDesired(newest);
         }
 
         boolean isFinished() {
@@ -78,14 +100,14 @@ public record ServiceHealth(
 
     public static ServiceHealth of(ClusterState state, Service service, Instant now) {
         if (service.getStopped()) {
-            return new ServiceHealth(State.HEALTHY, 0, 0, null, List.of());
+            return new ServiceHealth(State.HEALTHY, 0, 0, null, List.of(), null);
         }
         Collection<Slot> slots = slots(state, service, now);
         long running = slots.stream().filter(slot -> slot.running).count();
         if (TaskStates.isJob(service)) {
             Task blocked = example(slots.stream().filter(Slot::blocksJob).toList());
             boolean healthy = blocked == null && failedRun(service) == null;
-            return new ServiceHealth(healthy ? State.HEALTHY : State.DEGRADED, 0, running, blocked, List.of());
+            return new ServiceHealth(healthy ? State.HEALTHY : State.DEGRADED, 0, running, blocked, List.of(), null);
         }
         List<Slot> missing =
                 slots.stream().filter(slot -> slot.isMissing(state)).toList();
@@ -109,10 +131,23 @@ public record ServiceHealth(
                     desired,
                     running,
                     running < desired ? example(missing) : outages.getFirst().task(),
-                    outages);
+                    outages,
+                    outages.isEmpty() ? plannedStop(state, service, missing, now) : null);
         }
         Task looping = example(slots.stream().filter(Slot::isCrashLooping).toList());
-        return new ServiceHealth(looping == null ? State.HEALTHY : State.DEGRADED, desired, running, looping, outages);
+        return new ServiceHealth(
+                looping == null ? State.HEALTHY : State.DEGRADED, desired, running, looping, outages, null);
+    }
+
+    private static @Nullable String plannedStop(ClusterState state, Service service, List<Slot> missing, Instant now) {
+        String reason = null;
+        for (Slot slot : missing) {
+            reason = PlannedStop.reason(state, service, slot.newest, slot.previous, now);
+            if (reason == null) {
+                return null;
+            }
+        }
+        return reason;
     }
 
     /** Returns a clause such as ", but none is reachable", or an empty string if all running tasks are. */
@@ -147,9 +182,7 @@ public record ServiceHealth(
                 continue;
             }
             Slot slot = slots.computeIfAbsent(SlotKey.of(service, task), _ -> new Slot(task));
-            if (TaskStates.createdAt(task).isAfter(TaskStates.createdAt(slot.newest))) {
-                slot.newest = task;
-            }
+            slot.add(task);
             TaskState reached = task.getStatus().getState();
             if (isServing(state, task)) {
                 TaskOutage outage = TaskOutage.of(state, task, proxy, now);
@@ -161,7 +194,11 @@ public record ServiceHealth(
             if (TaskExplainer.failed(task)
                     && task.getSpecVersion().equals(service.getSpecVersion())
                     && TaskStates.statusTime(task).isAfter(recent)) {
-                slot.recentFailures++;
+                if (reached == TaskState.REJECTED) {
+                    slot.recentRejections++;
+                } else {
+                    slot.recentFailures++;
+                }
             }
         }
         return slots.values();

@@ -83,7 +83,7 @@ public final class StackUpdateFindings {
                 && !update.getUnhealthyBeforeList().contains(name);
     }
 
-    private static @Nullable Finding of(ClusterState state, StackUpdate update, Instant now) {
+    static @Nullable Finding of(ClusterState state, StackUpdate update, Instant now) {
         // The findings about its services describe a plain deployment, until a rollback hides what went wrong.
         if (update.getRequest().getPlain() && update.getPhase() != Phase.ROLLED_BACK) {
             return null;

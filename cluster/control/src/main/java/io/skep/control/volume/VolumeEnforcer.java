@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.model.Loop;
+import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.control.orchestrator.TaskReplacer;
@@ -13,12 +14,15 @@ import io.skep.wire.Node;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeHold;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,7 @@ public final class VolumeEnforcer implements Loop {
     private final List<Task> startedTasks = new ArrayList<>();
     private final List<Task> rejectedTasks = new ArrayList<>();
     private final Set<String> removedNodes = new LinkedHashSet<>();
+    private final Map<String, VolumeHold> releasedHolds = new LinkedHashMap<>();
 
     public VolumeEnforcer(ClusterState state, TaskReplacer replacer) {
         this.replacer = replacer;
@@ -56,7 +61,12 @@ public final class VolumeEnforcer implements Loop {
             return;
         }
         switch (event.after()) {
-            case VolumeRecord volume -> volumesToCheck.add(volume.getName());
+            case VolumeRecord volume -> {
+                volumesToCheck.add(volume.getName());
+                if (event.before() instanceof VolumeRecord before && before.hasHold() && !volume.hasHold()) {
+                    releasedHolds.put(volume.getName(), before.getHold());
+                }
+            }
             case Task task -> {
                 if (event.before() instanceof Task before
                         ? task.getVolumeClaimsCount() > before.getVolumeClaimsCount()
@@ -117,6 +127,8 @@ public final class VolumeEnforcer implements Loop {
     public void act(Transaction transaction, Instant now) {
         removedNodes.forEach(nodeId -> forgetCopies(transaction, nodeId));
         removedNodes.clear();
+        releasedHolds.forEach((name, hold) -> recordRelease(transaction, now, name, hold));
+        releasedHolds.clear();
         startedTasks.forEach(task -> recordStart(transaction, task));
         startedTasks.clear();
         rejectedTasks.forEach(task -> UnusedPins.freeAfterRejection(transaction, task));
@@ -125,6 +137,17 @@ public final class VolumeEnforcer implements Loop {
         slotsToCheck.clear();
         volumesToCheck.forEach(name -> evict(transaction, now, name));
         volumesToCheck.clear();
+    }
+
+    private static void recordRelease(Transaction transaction, Instant now, String name, VolumeHold hold) {
+        VolumeRecord volume = transaction.state().volumes().get(name);
+        if (volume != null) {
+            transaction.put(
+                    Kind.VOLUME,
+                    volume.toBuilder()
+                            .setReleasedHold(hold.toBuilder().setSince(ProtoTimes.timestamp(now)))
+                            .build());
+        }
     }
 
     private static void forgetCopies(Transaction transaction, String nodeId) {

@@ -6,14 +6,18 @@ import com.google.protobuf.ByteString;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Category;
 import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.Acknowledgement;
+import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
@@ -30,6 +34,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClusterStatusTest {
     private final TestCluster cluster = new TestCluster(1, node("oak"), node("elm"), node("ash"));
@@ -133,6 +139,95 @@ class ClusterStatusTest {
         assertThat(onlyFinding().details().getFirst()).contains("failed 3 times");
         cluster.advance(Duration.ofMinutes(10));
         assertThat(findings()).isEmpty();
+    }
+
+    private Task desired() {
+        return cluster.tasks(TaskStates::isDesired).getFirst();
+    }
+
+    private void restart() {
+        cluster.advance(Duration.ofMinutes(5));
+        cluster.update("web-id", spec -> spec.getTaskBuilder().setForceUpdate(1));
+    }
+
+    private String observation() {
+        AvailabilitySpan span = AppObservations.of(cluster.state(), cluster.world.now())
+                .values()
+                .iterator()
+                .next();
+        return (span.getState() + " " + span.getCode()).strip();
+    }
+
+    @Test
+    void restartIsANoticeAtEachStep() {
+        create(1, _ -> {});
+        restart();
+        assertThat(observation()).isEqualTo("PLANNED service_interrupted");
+        do {
+            assertThat(findings()).allMatch(finding -> finding.severity() == Severity.NOTICE && finding.isSilent());
+        } while (cluster.agentsStep(_ -> true));
+        assertThat(observation()).isEqualTo("UP");
+    }
+
+    @Test
+    void restartThatHangsIsAnOutage() {
+        create(1, _ -> {});
+        restart();
+        cluster.advanceWithoutAgents(Duration.ofSeconds(61));
+        assertThat(onlyFinding().severity()).isEqualTo(Severity.CRITICAL);
+        assertThat(observation()).isEqualTo("DOWN service_down");
+    }
+
+    @Test
+    void restartThatFailsIsAnOutageAtOnce() {
+        create(1, _ -> {});
+        restart();
+        cluster.advanceWithoutAgents(Duration.ofSeconds(1));
+        cluster.report(desired().getId(), TaskState.FAILED);
+        assertThat(findings().getFirst().severity()).isEqualTo(Severity.CRITICAL);
+        assertThat(observation()).isEqualTo("DOWN task_failed");
+    }
+
+    @Test
+    void rejectionsEndWithTheirCause() {
+        cluster.rejectedImages.add("late:1");
+        create(1, spec -> spec.getTaskBuilder().getContainerBuilder().setImage("late:1"));
+        cluster.advance(Duration.ofMinutes(1));
+        assertThat(onlyFinding().severity()).isEqualTo(Severity.CRITICAL);
+
+        cluster.rejectedImages.clear();
+        cluster.advance(Duration.ofMinutes(1));
+        assertThat(cluster.tasks(TaskExplainer::failed)).hasSizeGreaterThanOrEqualTo(3);
+        assertThat(findings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void lostNodeIsTheCauseOfAnOutage(boolean global) {
+        create(1, spec -> {
+            spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==ash");
+            if (global) {
+                spec.getGlobalBuilder();
+            }
+        });
+        cluster.advance(Duration.ofMinutes(1));
+        cluster.setNodeState("ash", NodeStatus.State.DOWN);
+        cluster.advanceWithoutAgents(Duration.ofSeconds(10));
+        assertThat(observation()).isEqualTo("DOWN node_unavailable");
+    }
+
+    @Test
+    void acknowledgementCoversNoWorseOrFurtherFinding() {
+        Finding.Subject oak = FindingSubjects.of(cluster.node("oak"));
+        Finding warning = new Finding(FindingCode.SWARM_CERTIFICATE_EXPIRY, Severity.WARNING, oak, "in 3 days");
+        Acknowledgement acknowledgement = Acknowledgements.of(warning);
+        assertThat(List.of(
+                        new Finding(warning.code(), Severity.WARNING, oak, "in 2 days"),
+                        new Finding(warning.code(), Severity.CRITICAL, oak, "expired"),
+                        new Finding(warning.code(), Severity.WARNING, Finding.Subject.CLUSTER, "in 3 days"),
+                        warning.withKey("other")))
+                .map(finding -> Acknowledgements.covers(acknowledgement, finding))
+                .containsExactly(true, false, false, false);
     }
 
     @Test

@@ -23,6 +23,9 @@ import io.skep.apitypes.log.LogRoutes;
 import io.skep.apitypes.registry.RegistryChange;
 import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.apitypes.stack.StackRoutes;
+import io.skep.apitypes.status.AcknowledgementRemoval;
+import io.skep.apitypes.status.AcknowledgementRequest;
+import io.skep.apitypes.status.StatusRoutes;
 import io.skep.apitypes.user.NewUser;
 import io.skep.apitypes.user.UserRole;
 import io.skep.apitypes.user.UserRoutes;
@@ -191,6 +194,15 @@ public final class AuditLog {
                     Objects.requireNonNullElse(user.role(), "default"),
                     user.stacks(),
                     user.allowed());
+        }
+        if (route.equals(StatusRoutes.ACKNOWLEDGE.name())) {
+            AcknowledgementRequest request = read(StatusRoutes.ACKNOWLEDGE, body);
+            return bounded((request.code() + " " + request.name()).strip())
+                    + (request.seconds() == null ? "" : " --for " + request.seconds() + "s");
+        }
+        if (route.equals(StatusRoutes.UNACKNOWLEDGE.name())) {
+            AcknowledgementRemoval request = read(StatusRoutes.UNACKNOWLEDGE, body);
+            return bounded((request.code() + " " + request.name()).strip());
         }
         if (route.equals(RegistryRoutes.CHANGE.name())) {
             RegistryChange change = read(RegistryRoutes.CHANGE, body);

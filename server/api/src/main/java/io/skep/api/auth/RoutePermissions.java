@@ -78,6 +78,8 @@ public final class RoutePermissions {
                 "GET /skep/updates",
                 "GET /skep/usage",
                 "GET /skep/usage/history",
+                "GET /skep/availability",
+                "GET /skep/acknowledgements",
                 "GET /skep/jobs",
                 "GET /skep/jobs/{id}",
                 "GET /skep/logs/{names}",
@@ -97,6 +99,8 @@ public final class RoutePermissions {
         put(
                 Permission.OPERATE,
                 "POST /skep/stacks/check",
+                "POST /skep/acknowledgements",
+                "POST /skep/acknowledgements/remove",
                 // Their endpoints check the stack.
                 "POST /skep/files/missing",
                 "PUT /skep/files/parts/{digest}",

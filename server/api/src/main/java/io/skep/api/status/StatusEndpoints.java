@@ -15,6 +15,7 @@ import io.skep.apitypes.finding.StatusEntry;
 import io.skep.apitypes.status.StatusReport;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.apitypes.volume.DataOperation;
+import io.skep.control.explain.Acknowledgements;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.FindingSubjects;
@@ -132,6 +133,7 @@ public final class StatusEndpoints {
         return report(
                 hostname,
                 findings,
+                List.of(),
                 quorum(quorum, visible, status.seesAllManagers()),
                 null,
                 null,
@@ -184,7 +186,7 @@ public final class StatusEndpoints {
                         log));
             case ACTIVE -> {}
         }
-        return report(hostname, findings, null, null, null, List.of(), List.of());
+        return report(hostname, findings, List.of(), null, null, null, List.of(), List.of());
     }
 
     private StatusReport ofCluster(ClusterAccess cluster, boolean administrator) {
@@ -196,29 +198,9 @@ public final class StatusEndpoints {
         List<Member> members = cluster.members();
         Instant now = cluster.now();
         ClusterStatus status = new ClusterStatus(state, visible, members, now);
-        List<Finding> findings = new ArrayList<>(status.findings());
-
-        String selfId = node.status().nodeId();
-        Node own = state.nodes().get(selfId);
-        Subject self = own == null ? new Subject("node", selfId, hostname) : FindingSubjects.of(own);
-        Collection<Node> nodes = List.copyOf(visible.nodes().values());
-        // Without a quorum this node's new conditions do not reach the state.
-        if (administrator) {
-            findings.addAll(ClusterFindings.conditions(self, ownConditions()));
-            FloatingAddressStatus.of(state, members, selfId, node.floatingAddress())
-                    .finding()
-                    .ifPresent(findings::add);
-        }
-        for (Node other : nodes) {
-            if (isReady(other) && !(administrator && other.getId().equals(selfId))) {
-                findings.addAll(ClusterFindings.conditions(
-                        FindingSubjects.of(other), ClusterConditions.of(visible, other).stream()));
-            }
-        }
-        findings.addAll(ClusterFindings.ofFeatures(state, visible, administrator, now));
         Verdicts verdicts = new Verdicts(state, visible, now);
-        findings.addAll(verdicts.notices());
-        findings.removeIf(finding -> StackUpdateFindings.explains(visible, finding));
+        Collection<Node> nodes = List.copyOf(visible.nodes().values());
+        List<Finding> findings = findings(cluster, state, visible, status, verdicts);
         findings.replaceAll(new RecentDeployments(state, visible, now)::addTo);
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
         long ready = nodes.stream()
@@ -226,14 +208,64 @@ public final class StatusEndpoints {
                 .count();
         long stopped =
                 visible.services().values().stream().filter(Service::getStopped).count();
+        Acknowledgements acknowledgements = new Acknowledgements(state, now);
+        List<Finding> acknowledged = findings.stream()
+                .filter(acknowledgements::cover)
+                .sorted(Finding.ORDER)
+                .toList();
+        findings.removeIf(acknowledgements::cover);
         return report(
-                self.name(),
+                self(state).name(),
                 findings,
+                acknowledged,
                 quorum(QuorumStatus.of(members, state), visible, status.seesAllManagers()),
                 new StatusReport.NodeCounts(nodes.size(), ready),
                 new StatusReport.ServiceCounts(visible.services().size(), status.healthyServices(), stopped),
                 new ActivityJson(visible).all(),
                 forCaller(state, verdicts));
+    }
+
+    /** Returns all findings that the caller sees, whether they are acknowledged or not. */
+    List<Finding> findings(ClusterAccess cluster, ClusterState state) {
+        ClusterState visible = authorizedView.apply(state);
+        Instant now = cluster.now();
+        return findings(
+                cluster,
+                state,
+                visible,
+                new ClusterStatus(state, visible, cluster.members(), now),
+                new Verdicts(state, visible, now));
+    }
+
+    private List<Finding> findings(
+            ClusterAccess cluster, ClusterState state, ClusterState visible, ClusterStatus status, Verdicts verdicts) {
+        boolean administrator = isAdministrator.getAsBoolean();
+        List<Finding> findings = new ArrayList<>(status.findings());
+
+        String selfId = node.status().nodeId();
+        // Without a quorum this node's new conditions do not reach the state.
+        if (administrator) {
+            findings.addAll(ClusterFindings.conditions(self(state), ownConditions()));
+            FloatingAddressStatus.of(state, cluster.members(), selfId, node.floatingAddress())
+                    .finding()
+                    .ifPresent(findings::add);
+        }
+        for (Node other : visible.nodes().values()) {
+            if (isReady(other) && !(administrator && other.getId().equals(selfId))) {
+                findings.addAll(ClusterFindings.conditions(
+                        FindingSubjects.of(other), ClusterConditions.of(visible, other).stream()));
+            }
+        }
+        findings.addAll(ClusterFindings.ofFeatures(state, visible, administrator, cluster.now()));
+        findings.addAll(verdicts.notices());
+        findings.removeIf(finding -> StackUpdateFindings.explains(visible, finding));
+        return findings;
+    }
+
+    private Subject self(ClusterState state) {
+        String id = node.status().nodeId();
+        Node own = state.nodes().get(id);
+        return own == null ? new Subject("node", id, hostname) : FindingSubjects.of(own);
     }
 
     private static boolean isReady(Node node) {
@@ -247,6 +279,7 @@ public final class StatusEndpoints {
     private static StatusReport report(
             String node,
             List<Finding> findings,
+            List<Finding> acknowledged,
             StatusReport.@Nullable Quorum quorum,
             StatusReport.@Nullable NodeCounts nodes,
             StatusReport.@Nullable ServiceCounts services,
@@ -271,7 +304,8 @@ public final class StatusEndpoints {
                 first(problems),
                 Math.max(0, problems.size() - FINDINGS_MAX),
                 operations,
-                apps);
+                apps,
+                first(acknowledged));
     }
 
     private static List<StatusEntry> first(List<Finding> findings) {

@@ -35,13 +35,23 @@ public final class UsageHistory implements AutoCloseable {
 
     private final Path directory;
     private final InstantSource clock;
+    private final AvailabilityHistory availability;
     private @Nullable UsageGrid pending;
     private @Nullable UsageFile current;
     private long currentBytes;
 
     public UsageHistory(Path dataRoot, InstantSource clock) {
-        this.directory = dataRoot.resolve("usage");
+        this.directory = directory(dataRoot);
+        this.availability = new AvailabilityHistory(dataRoot);
         this.clock = clock;
+    }
+
+    static Path directory(Path dataRoot) {
+        return dataRoot.resolve("usage");
+    }
+
+    AvailabilityHistory availability() {
+        return availability;
     }
 
     /** Records a sample at the current time. */
@@ -116,6 +126,7 @@ public final class UsageHistory implements AutoCloseable {
 
     @Override
     public synchronized void close() {
+        availability.save();
         flush();
     }
 }

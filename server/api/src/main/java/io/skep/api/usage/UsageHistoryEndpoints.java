@@ -68,6 +68,14 @@ public final class UsageHistoryEndpoints {
 
     /** Adds a node's side, which only node calls reach. */
     public static void addToNode(Router router, UsageHistory history) {
+        router.add(
+                UsageCalls.AVAILABILITY,
+                Router.InputMode.WHOLE,
+                _ -> new Reply.Buffered(
+                        200,
+                        "application/x-protobuf",
+                        history.availability().log().toByteString(),
+                        Map.of()));
         router.add(UsageCalls.HISTORY, Router.InputMode.WHOLE, call -> {
             NodeUsageQuery query = call.query();
             UsageGrid grid = new UsageGrid(

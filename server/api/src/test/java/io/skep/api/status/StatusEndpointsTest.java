@@ -3,7 +3,7 @@ package io.skep.api.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.skep.api.ApiServerTest;
 import io.skep.api.FakeCluster;
 import io.skep.api.FakeNode;
@@ -61,8 +61,16 @@ class StatusEndpointsTest {
     }
 
     private String get(String path) {
+        return send("GET", path, "");
+    }
+
+    private String send(String method, String path, String body) {
         Reply reply = Routes.of(ApiServerTest.engine(directory), node, new EventBuffer(), null)
-                .handle("GET", path, EmptyHttpHeaders.INSTANCE, ByteString.EMPTY);
+                .handle(
+                        method,
+                        path,
+                        new DefaultHttpHeaders().set("Content-Type", "application/json"),
+                        ByteString.copyFromUtf8(body.replace('\'', '"')));
         return ((Reply.Buffered) reply).body().toStringUtf8().replace('"', '\'');
     }
 
@@ -185,6 +193,36 @@ class StatusEndpointsTest {
                         .addApplied("shop_other")))
                 .as("a stack that rolls")
                 .contains(missing);
+    }
+
+    @Test
+    void acknowledgedFindingsLeaveTheClusterHealthy() {
+        String path = "/skep/acknowledgements";
+        String code = "{'Code':'node_unavailable'}";
+        Consumer<Node.Builder> down = each -> each.getStatusBuilder().setState(NodeStatus.State.DOWN);
+        assertThat(send("POST", path, code)).contains("no finding node_unavailable");
+        assertThat(send("POST", path, "{'Code':'quorum_lost','Seconds':60}")).contains("cannot be acknowledged");
+        addNode("elm", down);
+        assertThat(send("POST", path, code)).contains("feature level 7");
+        cluster.submit(transaction -> {
+            Node.Builder manager =
+                    Objects.requireNonNull(transaction.state().nodes().get(FakeCluster.MANAGER_ID)).toBuilder();
+            manager.getDescriptionBuilder().setFeatureLevel(FeatureLevel.CURRENT);
+            transaction.put(Kind.NODE, manager.build());
+        });
+        assertThat(send("POST", path, code)).contains("'Name':'elm'");
+        assertThat(get("/skep/status")).contains("'Healthy':true", "'Acknowledged':[{'Code':'node_unavailable'");
+
+        addNode("ash", down);
+        assertThat(get("/skep/status")).contains("'Healthy':false");
+        assertThat(send("POST", path, "{'Code':'node_unavailable','Seconds':3600}"))
+                .contains("'AllSubjects':true");
+        addNode("fir", down);
+        assertThat(get("/skep/status")).contains("'Healthy':true");
+
+        assertThat(send("POST", path + "/remove", code)).contains("elm", "'Until'");
+        assertThat(get(path)).isEqualTo("[]");
+        assertThat(get("/skep/status")).contains("'Healthy':false");
     }
 
     @Test

@@ -96,7 +96,8 @@ class DataIdentityTest {
         // The path is on a tmpfs, which has no data to protect.
         assertThat(manager.skep("status").lines())
                 .filteredOn(line -> line.startsWith("NOTICE"))
-                .containsExactly("NOTICE    stack shop: one copy: volume shop_data is on only one node");
+                .containsExactly(
+                        "NOTICE    stack shop: one copy: volume shop_data is on only one node [app_unprotected]");
         assertThat(worker.exec("cat", path + "/rows").expect()).isEqualTo("note");
     }
 

@@ -116,7 +116,7 @@ final class LedgerCluster {
 
     /** Three failures count as a crash loop for ten minutes, although all tasks run again. */
     static boolean isAboutPastFailures(String finding) {
-        return finding.endsWith("but they keep failing");
+        return finding.endsWith("[service_crash_loop]");
     }
 
     Path password() {

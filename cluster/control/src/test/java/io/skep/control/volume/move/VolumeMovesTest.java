@@ -2,10 +2,13 @@ package io.skep.control.volume.move;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.Explanation;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explainer;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.VolumeRecords;
@@ -36,6 +39,7 @@ import io.skep.wire.VolumeSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -122,6 +126,25 @@ final class VolumeMovesTest {
                     .containsExactly("a");
         });
         assertRunsOn("b");
+    }
+
+    @Test
+    void aMoveIsANoticeUntilItsTaskHasHadTimeToStart() {
+        Supplier<List<FindingCode>> codes =
+                () -> new ClusterStatus(cluster.state(), cluster.state(), List.of(), cluster.world.now())
+                        .findings().stream()
+                                .map(Finding::code)
+                                .filter(code -> code.category() == Finding.Category.SERVICE)
+                                .toList();
+        moveUntil(Phase.FINAL_COPY);
+        cluster.advanceWithoutAgents(Duration.ofSeconds(70));
+        assertThat(codes.get()).containsExactly(FindingCode.SERVICE_INTERRUPTED);
+
+        report("b", VolumeReport.newBuilder().setState(State.SUCCEEDED));
+        assertThat(phase()).isEqualTo(Phase.COMPLETED);
+        assertThat(codes.get()).as(why()).containsExactly(FindingCode.SERVICE_INTERRUPTED);
+        cluster.advanceWithoutAgents(Duration.ofSeconds(70));
+        assertThat(codes.get()).containsExactly(FindingCode.SERVICE_DOWN);
     }
 
     @Test

@@ -1,0 +1,143 @@
+package io.skep.api.usage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.apitypes.usage.AppAvailability;
+import io.skep.apitypes.usage.AppAvailability.Totals;
+import io.skep.wire.AvailabilitySpan;
+import io.skep.wire.AvailabilitySpan.State;
+import io.skep.wire.AvailabilitySubject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class AvailabilityHistoryTest {
+    private static final AvailabilitySubject SHOP =
+            AvailabilitySubject.newBuilder().setKind("stack").setName("shop").build();
+    private static final int DAY = UsageFile.DAY_SECONDS;
+
+    @TempDir
+    Path root;
+
+    private long now = 1_800_000_000;
+
+    private static AvailabilitySpan span(State state) {
+        return AvailabilitySpan.newBuilder().setState(state).build();
+    }
+
+    /** Observes one state at the start of a time, during it and at its end. */
+    private void observe(State state, int seconds, AvailabilityHistory... managers) {
+        for (long time = now; time <= now + seconds; time += 10) {
+            for (AvailabilityHistory manager : managers) {
+                var _ = manager.add("cluster", time, state == State.REMOVED ? Map.of() : Map.of(SHOP, span(state)));
+            }
+        }
+        now += seconds;
+    }
+
+    private void append(AppTimeline timeline, State state, int seconds) {
+        timeline.fill(AvailabilitySpans.during(span(state), now, now + seconds));
+        now += seconds;
+    }
+
+    private AppAvailability summary(AvailabilityHistory history) {
+        AppTimeline timeline = new AppTimeline();
+        history.log().getApps(0).getSpansList().forEach(timeline::fill);
+        return summary(timeline);
+    }
+
+    private AppAvailability summary(AppTimeline timeline) {
+        return AvailabilitySummary.of(SHOP, timeline, span(State.UP), now, true);
+    }
+
+    @Test
+    void aPowerCutKeepsTheOutagesAndIsNeitherUpNorDown() {
+        AvailabilityHistory history = new AvailabilityHistory(root);
+        observe(State.PLANNED, 20, history);
+        observe(State.REMOVED, 50, history);
+        observe(State.DOWN, 100, history);
+        observe(State.UP, 10, history);
+        now += 3600;
+        history = new AvailabilityHistory(root);
+        observe(State.UP, 190, history);
+
+        assertThat(summary(history).totals()).isEqualTo(new Totals(200, 100, 20, 3600));
+        assertThat(summary(history).percent()).isEqualTo(66.66);
+        assertThat(summary(history).periods())
+                .map(period -> period.state().name())
+                .containsExactly("UNOBSERVED", "DOWN", "REMOVED", "PLANNED");
+    }
+
+    @Test
+    void anotherManagerOfTheClusterFillsAGap() {
+        AvailabilityHistory oak = new AvailabilityHistory(root.resolve("oak"));
+        AvailabilityHistory elm = new AvailabilityHistory(root.resolve("elm"));
+        observe(State.DOWN, 50, oak, elm);
+        observe(State.DOWN, 50, elm);
+        observe(State.UP, 50, elm);
+        observe(State.UP, 50, oak, elm);
+
+        oak.merge(elm.log().toBuilder().setClusterId("other").build());
+        assertThat(summary(oak).totals()).isEqualTo(new Totals(50, 50, 0, 100));
+        oak.merge(elm.log());
+        assertThat(oak.log()).isEqualTo(elm.log());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-400 * DAY, 400 * DAY})
+    void aWrongClockExpiresNothing(int error) {
+        AvailabilityHistory history = new AvailabilityHistory(root);
+        observe(State.DOWN, 50, history);
+        now += error;
+        observe(State.UP, 100, history);
+        now -= error;
+        observe(State.UP, 20, history);
+        assertThat(summary(history).totals())
+                .extracting(Totals::upSeconds, Totals::downSeconds)
+                .containsExactly(20L, 50L);
+    }
+
+    @Test
+    void aDamagedFileBeginsANewHistory() throws IOException {
+        observe(State.DOWN, 50, new AvailabilityHistory(root));
+        Path file = root.resolve("usage/availability");
+        Files.write(file, Arrays.copyOf(Files.readAllBytes(file), 30));
+        AvailabilityHistory history = new AvailabilityHistory(root);
+        observe(State.UP, 20, history);
+        assertThat(summary(history).totals()).isEqualTo(new Totals(20, 0, 0, 0));
+    }
+
+    @Test
+    void flappingIsBoundedAndKeepsItsTotalsAndTheLongOutage() {
+        AppTimeline timeline = new AppTimeline();
+        append(timeline, State.DOWN, DAY);
+        for (int i = 0; i < 1000; i++) {
+            append(timeline, State.UP, 20);
+            now += 3;
+            append(timeline, State.DOWN, 5);
+            timeline.trim(50);
+        }
+        assertThat(timeline.size()).isEqualTo(50);
+        assertThat(summary(timeline).totals()).isEqualTo(new Totals(20_000, DAY + 5000, 0, 3000));
+        assertThat(summary(timeline).outages()).isEqualTo(1001);
+        assertThat(summary(timeline).periods().getLast().state()).isEqualTo(AppAvailability.State.DOWN);
+    }
+
+    @Test
+    void keepsThirtyDays() {
+        AppTimeline timeline = new AppTimeline();
+        for (int day = 0; day < 60; day++) {
+            append(timeline, State.DOWN, 60);
+            append(timeline, State.UP, DAY - 60);
+            timeline.trim(500);
+        }
+        assertThat(timeline.size()).isEqualTo(62);
+        assertThat(summary(timeline).days()).hasSize(30).containsOnly(new Totals(DAY - 60, 60, 0, 0));
+    }
+}

@@ -23,6 +23,8 @@ const TICK_MILLIS = 1000;
  * @type {Map<string, {section: string, load: () => Promise<{default: View}>}>}
  */
 const VIEWS = new Map([
+  ['findings', { section: 'overview', load: () => import('./views/findings.js') }],
+  ['availability', { section: 'overview', load: () => import('./views/availability.js') }],
   ['nodes', { section: 'nodes', load: () => import('./views/nodes.js') }],
   ['node', { section: 'nodes', load: () => import('./views/node.js') }],
   ['services', { section: 'services', load: () => import('./views/services.js') }],

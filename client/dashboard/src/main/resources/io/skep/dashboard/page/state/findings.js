@@ -57,7 +57,11 @@ const runsButFails = ({ Code, Kind, Message }) =>
  */
 export function observedStatus(service) {
   const status = serviceStatus(service);
-  const finding = findingsAbout(service.ID).find(runsButFails);
+  const { Findings = [], Acknowledged = [], Notices = [] } = clusterStatus().data ?? {};
+  if (['critical', 'warning'].includes(status.tone) && Notices.some(({ ID, Code }) => ID === service.ID && Code === 'service_interrupted')) {
+    return { label: 'interrupted', tone: 'busy' };
+  }
+  const finding = [...Findings, ...Acknowledged].find((each) => each.ID === service.ID && runsButFails(each));
   if (status.tone !== 'ok' || !finding) {
     return status;
   }

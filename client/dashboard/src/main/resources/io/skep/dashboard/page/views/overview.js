@@ -102,8 +102,10 @@ export default function overview() {
     matches(nodeName(ID)) || currentTasksOfNode(ID).some((task) => matches(serviceName(task.serviceId))));
   const services = [...cluster.services.values()].filter(({ Spec }) => matches(Spec.Name, Spec.TaskTemplate.ContainerSpec?.Image));
   const status = clusterStatus();
+  const acknowledged = status.data?.Acknowledged?.length;
+  const subtitle = [link('Availability', 'availability'), ' · ', link('All findings', 'findings'), acknowledged ? ` (${acknowledged} acknowledged)` : ''];
   return [
-    pageHeader({ title: 'Overview', actions: field }),
+    pageHeader({ title: 'Overview', subtitle, actions: field }),
     !(status.error && cluster.error) && whenLoaded(status, attention),
     operationsCard(status.data?.Operations),
     cluster.loaded && [

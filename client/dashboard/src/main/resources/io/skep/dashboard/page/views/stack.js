@@ -5,7 +5,7 @@ import { syncStack } from '../actions/update-actions.js';
 import { plural } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
 import { clusterStatus } from '../state/findings.js';
-import { servicesByStack, stackStatus, totalReplicas } from '../state/model.js';
+import { isJob, servicesByStack, stackStatus, totalReplicas } from '../state/model.js';
 import { followedStack, followedStacks, stackUpdates } from '../state/updates.js';
 import { actionBar, actionButtons } from '../ui/action-dialog.js';
 import { card, link, notFound, pageHeader } from '../ui/components.js';
@@ -37,7 +37,8 @@ export default function stackPage({ id: name }) {
       title: name,
       parent: PARENT,
       status: stackStatus(services),
-      subtitle: `${plural(services.length, 'service')} · ${running} of ${plural(desired, 'task')} running`,
+      subtitle: [`${plural(services.length, 'service')} · ${running} of ${plural(desired, 'task')} running`,
+        !services.every(isJob) && [' · ', link('Availability', 'availability', name)]],
       actions: actionBar([removeStack(name, services, Boolean(followed))], { label: 'Edit', permission: `stack deploy ${name}`, open: () => navigate('deploy', name) }),
     }),
     findings.length > 0 && card('Needs attention', findingsList(findings)),

@@ -9,6 +9,7 @@ import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Shutdowns;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskPorts;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.control.orchestrator.SlotKey;
@@ -155,7 +156,7 @@ public final class AppObservations {
         if (health.state() == ServiceHealth.State.HEALTHY) {
             return health.running() > 0 ? UP : withoutTasks(service);
         }
-        boolean down = health.state() == ServiceHealth.State.DOWN;
+        boolean down = health.state() == ServiceHealth.State.DOWN || failsAllRoutes(service, health);
         Task task = health.example();
         Task previous = task == null
                 ? null
@@ -170,6 +171,19 @@ public final class AppObservations {
         }
         Finding cause = cause(service, health, previous);
         return span(down ? State.DOWN : State.DEGRADED, cause.code(), name + " " + cause.message());
+    }
+
+    /** A web app whose pages fail is down for its users, even if another port, such as that for ssh, is open. */
+    private boolean failsAllRoutes(Service service, ServiceHealth health) {
+        ProxyFaults proxy = new ProxyFaults(state, service, now);
+        return service.getSpec().hasProxy()
+                && health.running()
+                        == health.outages().stream()
+                                .map(TaskOutage::task)
+                                .filter(task -> proxy.of(task) != null
+                                        && !proxy.isPartial(task)
+                                        && proxy.failingPorts(task).containsAll(TaskPorts.proxied(task.getSpec())))
+                                .count();
     }
 
     /** A global service wants no task on a node that is down, even if that was its only one. */

@@ -18,6 +18,7 @@ import io.skep.control.proxy.RouteProbes;
 import io.skep.store.Consensus.Member;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
+import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Doubt;
 import io.skep.wire.BackendFailure.Source;
@@ -190,6 +191,23 @@ class ProxyOutageTest {
 
         cluster.setNodeState("elm", NodeStatus.State.DOWN);
         assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void anOpenSecondPortDoesNotMakeAWebAppAvailable() {
+        cluster.update(
+                "web-id",
+                spec -> spec.getEndpointBuilder()
+                        .addPortsBuilder()
+                        .setTargetPort(22)
+                        .setPublishedPort(2222));
+        cluster.advance(STARTED);
+        report(listening("", 22));
+        cluster.advance(STARTED);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
+        assertThat(AppObservations.of(cluster.state(), cluster.world.now()).values())
+                .extracting(AvailabilitySpan::getState)
+                .containsExactly(AvailabilitySpan.State.DOWN);
     }
 
     @Test

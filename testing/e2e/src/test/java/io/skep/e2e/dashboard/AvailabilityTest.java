@@ -51,6 +51,9 @@ class AvailabilityTest {
                 "--mount=src=shop_data,dst=/data,volume-label=io.skep.volume=pinned");
         swarm.awaitRunning(first, "shop_app", 1);
         swarm.join(second, "worker");
+        first.skep("proxy", "up", "--lan-domain=home.arpa").expect();
+        first.skep("proxy", "route", "add", "nas.home.arpa", "http://" + third.address() + ":8099")
+                .expect();
     }
 
     @AfterAll
@@ -77,6 +80,19 @@ class AvailabilityTest {
                     .allMatch(line -> line.startsWith("NOTICE") && line.endsWith("[service_interrupted]"));
         }
         assertThat(history(first)).containsPattern("shop +stack +up +\\S+ +0 ").contains("planned");
+    }
+
+    @Test
+    @Order(2)
+    void aDeviceHasAHistoryToo() {
+        Await.untilMatches(
+                "the device's outage",
+                LabSwarm.SOON.multipliedBy(2),
+                () -> first.skep("status", "history", "nas.home.arpa").expect(),
+                text -> text.contains("device   down") && text.contains("CAUSE"));
+        assertThat(as(user("vera", "viewer", "shop"), "status history").expect())
+                .contains("shop")
+                .doesNotContain("nas");
     }
 
     @Test

@@ -16,7 +16,7 @@ public final class StatusRoutes {
 
     /**
      * Explains the state of a service, task or node, for {@code skep why}. {@code name} is a name, an ID, an ID prefix,
-     * or a slot such as {@code web.2} for its newest task.
+     * a slot such as {@code web.2} for its newest task, or an HTTPS name with an optional path.
      */
     public static final ApiRoute<Explanation.Query, None, Explanation> WHY = ApiRoute.of("GET", "/skep/why/{name...}")
             .withQuery(Explanation.Query.class)

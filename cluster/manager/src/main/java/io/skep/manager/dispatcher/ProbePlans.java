@@ -20,11 +20,11 @@ final class ProbePlans {
     private Object services = List.of();
     private List<?> sources = List.of();
 
-    private List<Service> labeled = List.of();
+    private volatile List<Service> labeled = List.of();
     private Map<String, ProbePlan> plans = Map.of();
 
     /** Returns whether a commit may change the declared ports. {@link ProxyConfigs} notices all other changes. */
-    synchronized boolean isAffectedBy(Commit commit) {
+    boolean isAffectedBy(Commit commit) {
         for (Event<?> event : commit.events()) {
             if (isLabeled(commit.after(), event.before())
                     || isLabeled(commit.after(), event.after())

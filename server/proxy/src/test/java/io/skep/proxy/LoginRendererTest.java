@@ -149,6 +149,15 @@ class LoginRendererTest {
         }
         assertThat(curl("api", "/", "-XPOST", cookie, origin, site, "-HSec-Fetch-Mode: navigate"))
                 .contains("from other sites");
+        String crossSite = "-HSec-Fetch-Site: cross-site";
+        assertThat(curl("api", "/", cookie, crossSite, origin, CORS)).contains(ADMITTED);
+        assertThat(curl("api", "/", cookie, crossSite, "-ehttps://ui.apps.home/"))
+                .contains(ADMITTED);
+        assertThat(List.of(
+                        curl("api", "/", cookie),
+                        curl("api", "/", cookie, crossSite),
+                        curl("api", "/", cookie, crossSite, "-ehttps://other.test/ui.apps.home")))
+                .allSatisfy(response -> assertThat(response).startsWith("HTTP/2 401"));
         assertThat(curl("api", "/", origin, site, CORS)).startsWith("HTTP/2 401");
         assertThat(curl("api", "/", "-XOPTIONS", origin, CORS, "-HAccess-Control-Request-Method: PUT"))
                 .startsWith("HTTP/2 204")

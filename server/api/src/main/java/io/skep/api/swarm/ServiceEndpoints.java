@@ -252,12 +252,16 @@ public final class ServiceEndpoints {
                 ? List.of()
                 : Stream.concat(
                                 KeptImageVolumes.warnings(requested, service.getSpec()).stream(),
-                                warnings(before, state, service).stream())
+                                warnings(before, state, surveyor.dataChanges().state(), service).stream())
                         .toList();
     }
 
-    /** Returns what the owner should know about a service that has just been created or updated. */
-    static List<String> warnings(ClusterState before, ClusterState state, Service service) {
+    /**
+     * Returns what the owner should know about a service that has just been created or updated.
+     *
+     * @param whole unfiltered, because an operator's view lacks the proxy's port and LAN domain
+     */
+    static List<String> warnings(ClusterState before, ClusterState state, ClusterState whole, Service service) {
         List<String> warnings = new ArrayList<>(VolumeWarnings.of(state, service));
         warnings.addAll(DataPlacementWarnings.of(state, service));
         warnings.addAll(BackupExclusions.warnings(before, state, service));
@@ -266,7 +270,7 @@ public final class ServiceEndpoints {
         warnings.addAll(ComposeBehaviour.warnings(service));
         warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
         warnings.addAll(ProxyResolver.warnings(state, service.getSpec()));
-        warnings.addAll(ExposureWarnings.of(state, service, LabelSpelling.ineffectiveRestrictions(service.getSpec())));
+        warnings.addAll(ExposureWarnings.of(whole, service, LabelSpelling.ineffectiveRestrictions(service.getSpec())));
         warnings.addAll(UnservedPorts.warnings(state, service));
         warnings.addAll(WindowsWarnings.of(state, service.getSpec()));
         if (service.getStopped()) {

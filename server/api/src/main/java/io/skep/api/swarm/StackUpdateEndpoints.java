@@ -263,7 +263,7 @@ public final class StackUpdateEndpoints {
         return describe(state, update, warnings, null);
     }
 
-    private static List<String> warnings(ClusterState state, Service service) {
+    private List<String> warnings(ClusterState state, Service service) {
         Transaction before = new Transaction(state, Instant.EPOCH);
         if (service.hasPreviousSpec()) {
             before.put(
@@ -272,7 +272,8 @@ public final class StackUpdateEndpoints {
         } else {
             before.remove(Kind.SERVICE, service.getId());
         }
-        return ServiceEndpoints.warnings(before.state(), state, service);
+        return ServiceEndpoints.warnings(
+                before.state(), state, surveyor.dataChanges().state(), service);
     }
 
     private static StackDeployment describe(

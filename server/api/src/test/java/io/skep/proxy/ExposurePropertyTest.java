@@ -1,56 +1,59 @@
 package io.skep.proxy;
 
-import org.junit.jupiter.api.Tag;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.skep.certs.swarm.RootCertificateAuthority;
+import io.skep.common.Digests;
+import io.skep.common.Subnet;
 import io.skep.control.exposure.Audience;
 import io.skep.control.exposure.Entrance;
 import io.skep.control.exposure.Exposure;
-import org.jspecify.annotations.Nullable;
-import java.util.HexFormat;
+import io.skep.control.proxy.RouteTable;
+import io.skep.linux.SearchPath;
+import io.skep.network.service.ProxyBackend;
+import io.skep.property.Property;
+import io.skep.wire.ProxyConfig;
+import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
 import java.io.IOException;
-import java.util.Map;
-import java.util.stream.Stream;
-import java.nio.charset.StandardCharsets;
-import javax.crypto.spec.SecretKeySpec;
-import java.util.ArrayList;
-import java.nio.ByteBuffer;
-import java.util.List;
-import io.skep.control.proxy.RouteTable;
-import io.skep.common.Digests;
-import java.util.Locale;
-import io.skep.property.Property;
-import org.junit.jupiter.api.AfterEach;
+import java.io.InputStream;
 import java.net.ServerSocket;
-import java.nio.file.Path;
-import io.skep.linux.SearchPath;
-import io.skep.wire.ProxyRoute;
-import io.skep.network.service.ProxyBackend;
-import java.util.Random;
-import javax.crypto.Mac;
-import io.skep.common.Subnet;
-import io.skep.wire.ProxyConfig;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
-import io.skep.certs.swarm.RootCertificateAuthority;
-import java.io.InputStream;
-import com.google.protobuf.ByteString;
-import org.junit.jupiter.api.io.TempDir;
-import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.HashMap;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compares {@link Exposure} with the requests that real HAProxy lets through. It is in this module because it needs both
- * {@code control} and {@code proxy}. The LAN is 127.0.0.0/24, and one more frontend plays all apps.
+ * Compares {@link Exposure} with the requests that real HAProxy lets through. It is in this module because it needs
+ * both {@code control} and {@code proxy}. The LAN is 127.0.0.0/24, and one more frontend plays all apps.
  */
 @Tag("privileged")
 class ExposurePropertyTest {
     private static final int REQUESTS = 250;
     private static final String DEVICE = "127.0.2.1";
     private static final List<String> USERS = List.of("anna", "ben", "ann");
-    private static final List<String> HOSTS = List.of("a.home", "x.apps.home", "y.apps.home", "z.y.apps.home", "a.test", "b.test");
-    private static final List<String> PATHS = List.of("/", "/api", "/apiary", "/api/x", "/admin", "/api/admin", "/admin/api");
+    private static final List<String> HOSTS =
+            List.of("a.home", "x.apps.home", "y.apps.home", "z.y.apps.home", "a.test", "b.test");
+    private static final List<String> PATHS =
+            List.of("/", "/api", "/apiary", "/api/x", "/admin", "/api/admin", "/admin/api");
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
     private static final String APPS = """
 
@@ -74,11 +77,19 @@ class ExposurePropertyTest {
         }
     }
 
-    private enum Credential { NONE, COOKIE, TOKEN, PASSWORD, COOKIE_OF_OTHER_NAME, TOKEN_OF_OTHER_NAME }
+    private enum Credential {
+        NONE,
+        COOKIE,
+        TOKEN,
+        PASSWORD,
+        COOKIE_OF_OTHER_NAME,
+        TOKEN_OF_OTHER_NAME
+    }
 
     private record Request(Client client, boolean plain, String host, String path, String user, Credential credential) {
         boolean isAdmittedBy(Entrance entrance) {
-            boolean valid = List.of(Credential.COOKIE, Credential.TOKEN, Credential.PASSWORD).contains(credential);
+            boolean valid = List.of(Credential.COOKIE, Credential.TOKEN, Credential.PASSWORD)
+                    .contains(credential);
             return entrance.audience().admits(client.zone, valid ? user : null);
         }
     }
@@ -100,16 +111,34 @@ class ExposurePropertyTest {
         this.root = root;
         process = new HaproxyProcess(root.resolve("proxy"));
         haproxy = new Haproxy(root.resolve("proxy"), process);
-        try (ServerSocket http = new ServerSocket(0); ServerSocket https = new ServerSocket(0); ServerSocket tunnel = new ServerSocket(0); ServerSocket apps = new ServerSocket(0)) {
+        try (ServerSocket http = new ServerSocket(0);
+                ServerSocket https = new ServerSocket(0);
+                ServerSocket tunnel = new ServerSocket(0);
+                ServerSocket apps = new ServerSocket(0)) {
             appPort = apps.getLocalPort();
-            config.getSettingsBuilder().setEnabled(true).setLanDomain("home").setHttpPort(http.getLocalPort()).setHttpsPort(https.getLocalPort())
-                    .getTunnelBuilder().setPort(tunnel.getLocalPort()).addSources(Client.TUNNEL.address + "/32").setClientAddress("x-forwarded-for");
+            config.getSettingsBuilder()
+                    .setEnabled(true)
+                    .setLanDomain("home")
+                    .setHttpPort(http.getLocalPort())
+                    .setHttpsPort(https.getLocalPort())
+                    .getTunnelBuilder()
+                    .setPort(tunnel.getLocalPort())
+                    .addSources(Client.TUNNEL.address + "/32")
+                    .setClientAddress("x-forwarded-for");
         }
         RootCertificateAuthority certificate = RootCertificateAuthority.create(Instant.now());
-        config.addCertificatesBuilder().addNames("proxy.test").setChainPemBytes(certificate.certificatePem()).setKeyPemBytes(certificate.keyPem());
+        config.addCertificatesBuilder()
+                .addNames("proxy.test")
+                .setChainPemBytes(certificate.certificatePem())
+                .setKeyPemBytes(certificate.keyPem());
         for (String user : USERS) {
-            config.getLoginsBuilder().addSessionsBuilder().setId(user).setUser(user).setKey(sha256(user))
-                    .getExpiresAtBuilder().setSeconds(Instant.now().plus(Duration.ofDays(1)).getEpochSecond());
+            config.getLoginsBuilder()
+                    .addSessionsBuilder()
+                    .setId(user)
+                    .setUser(user)
+                    .setKey(sha256(user))
+                    .getExpiresAtBuilder()
+                    .setSeconds(Instant.now().plus(Duration.ofDays(1)).getEpochSecond());
             for (String host : HOSTS) {
                 config.getLoginsBuilder().addTokensBuilder().setUser(user).setHash(sha256(user + host + ":" + host));
             }
@@ -127,7 +156,8 @@ class ExposurePropertyTest {
         RandomRoutes routes = new RandomRoutes(random, config.getSettings(), "http://" + DEVICE + ":" + appPort);
         Exposure exposure = Exposure.of(routes.state());
         serve(RouteTable.of(routes.state()).routes());
-        List<Request> requests = Stream.generate(() -> request(random)).limit(REQUESTS).toList();
+        List<Request> requests =
+                Stream.generate(() -> request(random)).limit(REQUESTS).toList();
         List<String> responses = send(requests);
         for (int i = 0; i < REQUESTS; i++) {
             Request request = requests.get(i);
@@ -140,7 +170,9 @@ class ExposurePropertyTest {
             }
             if (arrival != null) {
                 arrivals++;
-                assertThat(shownAsClosed(exposure, request, arrival)).as("%sshown without this bypass", context).isEmpty();
+                assertThat(shownAsClosed(exposure, request, arrival))
+                        .as("%sshown without this bypass", context)
+                        .isEmpty();
             }
         }
     }
@@ -155,30 +187,44 @@ class ExposurePropertyTest {
             case INTERNET -> !request.plain();
             case TUNNEL -> exposure.isTunneled(entrance);
         };
-        String path = entrance.target().path() + request.path().substring(entrance.route().getPath().length());
+        String path = entrance.target().path()
+                + request.path().substring(entrance.route().getPath().length());
         return served ? new Arrival(entrance.owner().name(), entrance.target().port(), normalized(path)) : null;
     }
 
     /** Returns the entrances to the page that a client has reached which claim to keep that client out. */
     private static List<String> shownAsClosed(Exposure exposure, Request request, Arrival arrival) {
         return exposure.entrances().stream()
-                .filter(each -> arrival.equals(new Arrival(each.owner().name(), each.target().port(), each.target().path())))
-                .filter(each -> !request.isAdmittedBy(each) && exposure.bypasses(each).stream().noneMatch(request::isAdmittedBy))
+                .filter(each -> arrival.equals(new Arrival(
+                        each.owner().name(), each.target().port(), each.target().path())))
+                .filter(each -> !request.isAdmittedBy(each)
+                        && exposure.bypasses(each).stream().noneMatch(request::isAdmittedBy))
                 .map(Entrance::address)
                 .toList();
     }
 
     /** Returns a path as a lenient app reads it. */
     private static String normalized(String path) {
-        return path.replace("%61", "a").replace("//", "/").toLowerCase(Locale.ROOT).replaceFirst("/$", "");
+        return path.replace("%61", "a")
+                .replace("//", "/")
+                .toLowerCase(Locale.ROOT)
+                .replaceFirst("/$", "");
     }
 
     private static Request request(Random random) {
         String path = pick(random, PATHS);
         if (random.nextInt(5) == 0) {
-            path = pick(random, List.of(path.replace("/a", "/%61"), path.replace("/ad", "//ad"), path.replace("admin", "ADMIN")));
+            path = pick(
+                    random,
+                    List.of(path.replace("/a", "/%61"), path.replace("/ad", "//ad"), path.replace("admin", "ADMIN")));
         }
-        return new Request(pick(random, List.of(Client.values())), random.nextInt(8) == 0, pick(random, HOSTS), path, pick(random, USERS), pick(random, List.of(Credential.values())));
+        return new Request(
+                pick(random, List.of(Client.values())),
+                random.nextInt(8) == 0,
+                pick(random, HOSTS),
+                path,
+                pick(random, USERS),
+                pick(random, List.of(Credential.values())));
     }
 
     private static <T> T pick(Random random, List<T> values) {
@@ -188,18 +234,24 @@ class ExposurePropertyTest {
     private void serve(List<ProxyRoute> routes) throws IOException, InterruptedException {
         config.clearRoutes().addAllRoutes(routes);
         backends = RouteBackends.assign(blocks, routes);
-        HaproxySetup setup = ProxyRenderer.render(config.build(), backends, ProxyHost.read(List.of(Subnet.parse("127.0.0.0/24"))));
+        HaproxySetup setup =
+                ProxyRenderer.render(config.build(), backends, ProxyHost.read(List.of(Subnet.parse("127.0.0.0/24"))));
         Map<String, String> next = new HashMap<>(setup.files());
         // In place of the routing mesh's NAT.
-        next.computeIfPresent(HaproxySetup.CONFIGURATION, (_, text) ->
-                text.replace("mesh 0.0.0.0:" + config.getSettings().getHttpsPort(), "mesh 0.0.0.0:" + appPort) + APPS.replace("@PORT@", "" + appPort));
+        next.computeIfPresent(
+                HaproxySetup.CONFIGURATION,
+                (_, text) ->
+                        text.replace("mesh 0.0.0.0:" + config.getSettings().getHttpsPort(), "mesh 0.0.0.0:" + appPort)
+                                + APPS.replace("@PORT@", "" + appPort));
         if (!next.equals(files)) {
             // After a reload, the old process would accept connections for a moment.
             process.stop();
             files = next;
         }
-        String binary = SearchPath.find(System.getProperty("skep.haproxy", "haproxy")).orElseThrow();
-        assertThat(haproxy.apply(binary, new HaproxySetup(next, setup.maps(), setup.certificates()))).isEmpty();
+        String binary =
+                SearchPath.find(System.getProperty("skep.haproxy", "haproxy")).orElseThrow();
+        assertThat(haproxy.apply(binary, new HaproxySetup(next, setup.maps(), setup.certificates())))
+                .isEmpty();
     }
 
     private @Nullable Arrival arrival(String response) {
@@ -239,12 +291,19 @@ class ExposurePropertyTest {
                     noproxy *
                     max-time 30
                     write-out "%%{errormsg} %%{http_code}\\t"
-                    """.formatted(request.plain() ? "http://plain.test" : "https://proxy.test", request.path(),
-                            request.client() == Client.TUNNEL ? settings.getTunnel().getPort() : port,
-                            request.client().address, request.host(), credential(request)));
+                    """.formatted(
+                    request.plain() ? "http://plain.test" : "https://proxy.test",
+                    request.path(),
+                    request.client() == Client.TUNNEL ? settings.getTunnel().getPort() : port,
+                    request.client().address,
+                    request.host(),
+                    credential(request)));
         }
         Path file = Files.writeString(root.resolve("requests"), String.join("next\n", transfers));
-        try (InputStream out = new ProcessBuilder("curl", "-s", "-K", file.toString()).redirectError(ProcessBuilder.Redirect.DISCARD).start().getInputStream()) {
+        try (InputStream out = new ProcessBuilder("curl", "-s", "-K", file.toString())
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start()
+                .getInputStream()) {
             return List.of(new String(out.readAllBytes(), StandardCharsets.UTF_8).split("\t", -1));
         }
     }
@@ -265,7 +324,8 @@ class ExposurePropertyTest {
     private static String cookie(String user, String host) throws GeneralSecurityException {
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(new SecretKeySpec(sha256(user).toByteArray(), "HmacSHA256"));
-        return "header Cookie:__Host-skep-app=" + user + "." + HEX.formatHex(mac.doFinal(("cookie:" + host).getBytes(StandardCharsets.UTF_8)));
+        return "header Cookie:__Host-skep-app=" + user + "."
+                + HEX.formatHex(mac.doFinal(("cookie:" + host).getBytes(StandardCharsets.UTF_8)));
     }
 
     private static ByteString sha256(String text) {

@@ -1,23 +1,23 @@
 package io.skep.proxy;
 
-import io.skep.wire.Cluster;
-import io.skep.wire.Network;
-import io.skep.store.Kind;
-import io.skep.wire.Command;
-import java.util.TreeMap;
-import java.util.Map;
-import io.skep.store.Transaction;
-import io.skep.wire.ServiceSpec;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
-import java.util.Random;
 import io.skep.control.model.CommandException;
-import io.skep.wire.ProxySettings;
+import io.skep.control.model.IdSource;
 import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.Network;
+import io.skep.wire.ProxySettings;
+import io.skep.wire.ServiceSpec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import io.skep.control.model.IdSource;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
 
 /** A cluster state whose services and devices have random proxy labels, created with the leader's own commands. */
 final class RandomRoutes implements IdSource {
@@ -33,7 +33,9 @@ final class RandomRoutes implements IdSource {
     RandomRoutes(Random random, ProxySettings settings, String deviceUrl) {
         this.random = random;
         Transaction first = new Transaction(ClusterState.empty(), Instant.EPOCH);
-        first.put(Kind.CLUSTER, Cluster.newBuilder().setId("cluster").setProxy(settings).build());
+        first.put(
+                Kind.CLUSTER,
+                Cluster.newBuilder().setId("cluster").setProxy(settings).build());
         Network.Builder ingress = Network.newBuilder().setId("ingress");
         ingress.getSpecBuilder().setIngress(true).getAnnotationsBuilder().setName("ingress");
         first.put(Kind.NETWORK, ingress.build());
@@ -76,7 +78,12 @@ final class RandomRoutes implements IdSource {
         String name = pick(HOSTS) + pick(PATHS);
         Map<String, String> settings = settings();
         Command.Builder command = Command.newBuilder();
-        command.getUpdateProxyBuilder().setOnlyRoutes(true).addPutRoutesBuilder().setName(name).setUrl(url).putAllSettings(settings);
+        command.getUpdateProxyBuilder()
+                .setOnlyRoutes(true)
+                .addPutRoutesBuilder()
+                .setName(name)
+                .setUrl(url)
+                .putAllSettings(settings);
         run(command, "device " + name + " " + settings);
     }
 

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param requestLog whether each request is logged
  * @param nodes the names of the ready nodes that receive the proxy's configuration
  * @param routes the served names and paths
+ * @param exposure every way into each service and device, also while the proxy is off
  * @param findings the proxy's problems
  */
 public record ProxyDetails(
@@ -41,6 +42,7 @@ public record ProxyDetails(
         @OmitEmpty boolean requestLog,
         List<String> nodes,
         List<Route> routes,
+        List<ExposureEntry> exposure,
         List<StatusEntry> findings) {
     public static final ProxyDetails UNCONFIGURED = new ProxyDetails(
             false,
@@ -55,6 +57,7 @@ public record ProxyDetails(
             "",
             false,
             false,
+            List.of(),
             List.of(),
             List.of(),
             List.of());

@@ -3,6 +3,7 @@ package io.skep.cli.proxy;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.StatusEntry;
 import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.proxy.ExposureEntry;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.apitypes.proxy.TunnelSettings;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Mixin;
 /** {@code skep proxy status}: shows the routes, their certificates and all problems. */
 @Command(
         name = "status",
-        description = "Show the proxy's routes, their certificates, and what needs attention.",
+        description = "Show the proxy's routes, their certificates, who can reach each app, and what needs attention.",
         footer = "skep proxy status",
         mixinStandardHelpOptions = true)
 final class ProxyStatusCommand implements Callable<Integer> {
@@ -53,6 +54,7 @@ final class ProxyStatusCommand implements Callable<Integer> {
     static void print(PrintWriter out, ProxyDetails status) {
         if (!status.enabled()) {
             out.println("The proxy is off. Start it with \"skep proxy up\".");
+            printExposure(out, status.exposure());
             return;
         }
         out.println("Ports:       " + status.httpPort() + " (HTTP), " + status.httpsPort() + " (HTTPS)");
@@ -79,6 +81,7 @@ final class ProxyStatusCommand implements Callable<Integer> {
         }
         out.println();
         printRoutes(out, status.routes());
+        printExposure(out, status.exposure());
         status.findings().forEach(finding -> printFinding(out, finding));
     }
 
@@ -97,6 +100,25 @@ final class ProxyStatusCommand implements Callable<Integer> {
                     JsonEnums.name(route.access()),
                     route.certificate()));
         }
+        TextTable.lines(rows).forEach(out::println);
+    }
+
+    private static void printExposure(PrintWriter out, List<ExposureEntry> entries) {
+        if (entries.isEmpty()) {
+            return;
+        }
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("EXPOSED", "AT", "TO"));
+        for (ExposureEntry entry : entries) {
+            rows.add(List.of(
+                    entry.type() == ExposureEntry.Type.DASHBOARD ? "(dashboard)" : entry.name(),
+                    entry.address(),
+                    entry.audience() + (entry.tunnel() ? ", also through the tunnel" : "")));
+            entry.bypasses()
+                    .forEach(bypass -> rows.add(
+                            List.of("", "", "but OPEN to " + bypass.audience() + ", through " + bypass.address())));
+        }
+        out.println();
         TextTable.lines(rows).forEach(out::println);
     }
 

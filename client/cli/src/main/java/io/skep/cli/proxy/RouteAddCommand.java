@@ -72,8 +72,20 @@ final class RouteAddCommand implements Callable<Integer> {
             description = "For https://: the device's self-signed certificate or its CA as PEM, public, or unverified")
     private String tls = "";
 
-    @Option(names = "--tls-name", paramLabel = "NAME", description = "Name that the device's certificate must have")
+    @Option(
+            names = "--tls-name",
+            paramLabel = "NAME",
+            description = "Name that the device's certificate must have; also sent as SNI")
     private String tlsName = "";
+
+    @Option(names = "--tls-legacy", description = "Also accept TLS 1.0 and 1.1, and weak ciphers, from the device")
+    private boolean tlsLegacy;
+
+    @Option(
+            names = "--host-header",
+            paramLabel = "HOST",
+            description = "Host header for the device (default: the route's name)")
+    private String hostHeader = "";
 
     @Option(names = "--login", paramLabel = "USERS", description = "Require a login: all, or users separated by commas")
     private String login = "";
@@ -102,6 +114,8 @@ final class RouteAddCommand implements Callable<Integer> {
                 login,
                 "login-exempt",
                 loginExempt));
+        settings.put("tls-legacy", tlsLegacy ? "true" : "");
+        settings.put("host-header", hostHeader);
         settings.values().removeIf(String::isEmpty);
         daemon.api().call(HttpsProxyRoutes.PUT_ROUTE.at().withBody(new DeviceRoute(name, url, settings)));
         daemon.awaitApplied("proxy");

@@ -45,6 +45,13 @@ public final class RouteFeatures {
                                         && areIn(state, spec, ProxyLabels.parseIfValid(spec))));
     }
 
+    /** Returns whether a command gives a device settings that need feature level 7. */
+    public static boolean adaptsDevice(Command command) {
+        return command.getUpdateProxy().getPutRoutesList().stream()
+                .anyMatch(route -> route.containsSettings(ExternalRoutes.HOST_HEADER)
+                        || route.containsSettings(ExternalRoutes.TLS_LEGACY));
+    }
+
     private static boolean areRequested(ClusterState state, ServiceSpec spec, @Nullable Service current) {
         return areIn(state, spec, ProxyResolver.requested(state, spec, current));
     }

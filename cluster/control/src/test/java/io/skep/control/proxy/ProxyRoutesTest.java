@@ -152,6 +152,29 @@ final class ProxyRoutesTest {
                 .hasMessageContaining("in use by an external route");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "host-header=a b",
+                "host-header=a\nb",
+                "host-header=%[src]",
+                "host-header=http://nas",
+                "tls-legacy=true",
+                "tls-legacy=1.0"
+            })
+    void rejectsInvalidSettingsOfADevice(String setting) {
+        String[] pair = setting.split("=", 2);
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateProxyBuilder()
+                .setOnlyRoutes(true)
+                .addPutRoutesBuilder()
+                .setName("nas.home")
+                .setUrl("http://192.0.2.5")
+                .putSettings(pair[0], pair[1]);
+
+        assertThatThrownBy(() -> leader.run(command)).hasMessageContaining("route nas.home: invalid " + pair[0]);
+    }
+
     @Test
     void aDeploymentIsJudgedByItsFinalNames() {
         up();

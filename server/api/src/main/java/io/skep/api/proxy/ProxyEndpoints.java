@@ -146,6 +146,7 @@ public final class ProxyEndpoints {
                 settings.getRequestLog(),
                 nodes.stream().map(DisplayFormat::name).toList(),
                 status.routes().stream().map(route -> describe(status, route)).toList(),
+                ExposureJson.describe(state, visible),
                 findings.stream().map(StatusEntry::of).toList());
     }
 

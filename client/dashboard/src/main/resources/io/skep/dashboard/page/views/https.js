@@ -6,6 +6,7 @@ import { formatNumber } from '../lib/format.js';
 import { proxyStatus } from '../state/proxy.js';
 import { actionButtons, guardedButton } from '../ui/action-dialog.js';
 import { card, code, empty, pageHeader, search, whenLoaded } from '../ui/components.js';
+import { exposureCard } from '../ui/exposure-card.js';
 import { routeTable } from '../ui/route-table.js';
 import { historyCard } from '../ui/usage-charts.js';
 
@@ -35,6 +36,7 @@ export default function httpsPage({ id }) {
     card('', whenLoaded(proxyStatus(), ({ Enabled, Routes }) => (Enabled
       ? routeTable(Routes.filter((route) => matches(route.URL, route.Service, route.Target)), routeActions, { showService: true, whenEmpty })
       : empty('The proxy is not running. Start it with ', code('skep proxy up'), '.')))),
+    exposureCard((entry) => matches(entry.Name, entry.Address), { showOwner: true }),
     proxy?.Enabled && historyCard('Traffic of all routes', { kind: 'route' }, CHARTS),
   ];
 }

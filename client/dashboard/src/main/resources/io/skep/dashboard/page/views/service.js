@@ -11,6 +11,7 @@ import { routesOf } from '../state/proxy.js';
 import { actionBar } from '../ui/action-dialog.js';
 import { bar, card, columns, joined, link, notFound, notice, pageHeader, quiet, relativeTime, tabs } from '../ui/components.js';
 import { diagnosis } from '../ui/diagnosis.js';
+import { exposureCard } from '../ui/exposure-card.js';
 import { logViewer } from '../ui/log-viewer.js';
 import { routeTable } from '../ui/route-table.js';
 import { environmentCard, settingsCard } from '../ui/service-settings.js';
@@ -46,6 +47,7 @@ function details(service) {
     columns([
       routes.length > 0 && card('HTTPS', routeTable(routes, routeActions)),
       card('Tasks', taskTable(current)),
+      exposureCard(({ Type, Name }) => Type === 'service' && Name === service.Spec.Name),
       usageCard(service.ID, { kind: 'service', name: service.Spec.Name }),
       past.length > 0 && card('Task history', taskTable(past, { history: true })),
       environmentCard(service),

@@ -1,0 +1,67 @@
+package io.skep.api.proxy;
+
+import io.skep.apitypes.proxy.ExposureEntry;
+import io.skep.control.exposure.AdmittedUsers;
+import io.skep.control.exposure.Audience;
+import io.skep.control.exposure.Entrance;
+import io.skep.control.exposure.Exposure;
+import io.skep.control.proxy.RouteTable;
+import io.skep.store.ClusterState;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Describes the exposure of what a caller may see. */
+final class ExposureJson {
+    private ExposureJson() {}
+
+    static List<ExposureEntry> describe(ClusterState state, ClusterState visible) {
+        Exposure exposure = Exposure.of(state);
+        return exposure.entrances().stream()
+                .filter(entrance -> switch (entrance.owner().type()) {
+                    case SERVICE -> visible.services().byName(entrance.owner().name()) != null;
+                    case DEVICE -> RouteTable.settings(visible).getExternalRoutesCount() > 0;
+                    case DASHBOARD -> true;
+                })
+                .map(entrance -> describe(exposure, entrance))
+                .toList();
+    }
+
+    private static ExposureEntry describe(Exposure exposure, Entrance entrance) {
+        Audience audience = entrance.audience();
+        return new ExposureEntry(
+                switch (entrance.owner().type()) {
+                    case SERVICE -> ExposureEntry.Type.SERVICE;
+                    case DEVICE -> ExposureEntry.Type.DEVICE;
+                    case DASHBOARD -> ExposureEntry.Type.DASHBOARD;
+                },
+                entrance.owner().name(),
+                switch (entrance.via()) {
+                    case ROUTE -> ExposureEntry.Via.ROUTE;
+                    case PUBLISHED_PORT -> ExposureEntry.Via.PUBLISHED_PORT;
+                    case HOST_PORT -> ExposureEntry.Via.HOST_PORT;
+                    case BOUND_PORT -> ExposureEntry.Via.BOUND_PORT;
+                    case NETWORK -> ExposureEntry.Via.NETWORK;
+                },
+                entrance.address(),
+                audience.text(),
+                admitted(audience.lan()),
+                admitted(audience.routed()),
+                Stream.concat(audience.lan().names().stream(), audience.routed().names().stream())
+                        .distinct()
+                        .toList(),
+                exposure.isTunneled(entrance),
+                exposure.bypasses(entrance).stream()
+                        .map(other -> new ExposureEntry.Bypass(
+                                other.address(), other.audience().text()))
+                        .toList());
+    }
+
+    private static ExposureEntry.Admitted admitted(AdmittedUsers users) {
+        return switch (users.level()) {
+            case NOBODY -> ExposureEntry.Admitted.NOBODY;
+            case NAMED -> ExposureEntry.Admitted.NAMED;
+            case ALL_USERS -> ExposureEntry.Admitted.ALL_USERS;
+            case ANYONE -> ExposureEntry.Admitted.ANYONE;
+        };
+    }
+}

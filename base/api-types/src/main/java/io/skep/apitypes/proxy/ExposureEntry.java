@@ -13,7 +13,7 @@ import java.util.List;
  * @param audience who gets through, in words
  * @param lan who gets through from the LAN
  * @param outside who gets through from other addresses, provided that the router lets them reach the port
- * @param users the names for the value {@code named}
+ * @param users the users that get through, if only some do
  * @param tunnel whether the tunnel port leads there too
  * @param bypasses other ways to the same pages, which admit more clients
  */

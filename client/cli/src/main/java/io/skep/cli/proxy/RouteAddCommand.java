@@ -4,6 +4,7 @@ import io.skep.apitypes.proxy.DeviceRoute;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.certs.TextDecoder;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.WideningOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.user.UserDirectory;
 import io.skep.common.network.UserNames;
@@ -92,6 +93,9 @@ final class RouteAddCommand implements Callable<Integer> {
 
     @Option(names = "--login-exempt", paramLabel = "CLIENTS", description = "lan: LAN clients need no login")
     private String loginExempt = "";
+
+    @Mixin
+    private WideningOption unusedYes = new WideningOption();
 
     RouteAddCommand(CommandContext terminal) {
         this.terminal = terminal;

@@ -17,13 +17,8 @@ public final class VolumeFilePolicy {
     /** Returns why a caller is denied, or null. */
     public static @Nullable String denial(ClusterState state, CallerPermissions rights, VolumeRecord volume) {
         String denial = mountDenial(state, rights, volume);
-        return denial != null ? denial : privilegeDenial(state, rights, volume);
-    }
-
-    /** Returns why the services that mount a volume close it to a caller, or null. */
-    public static @Nullable String privilegeDenial(ClusterState state, CallerPermissions rights, VolumeRecord volume) {
-        return rights.isAdministrator()
-                ? null
+        return denial != null || rights.isAdministrator()
+                ? denial
                 : new PrivilegedVolumes(state, rights, new ServicePolicy(state, rights)).denial(volume);
     }
 

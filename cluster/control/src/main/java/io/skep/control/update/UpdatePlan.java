@@ -1,8 +1,6 @@
 package io.skep.control.update;
 
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
-import io.skep.control.access.VolumeFilePolicy;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityConflict;
@@ -105,23 +103,8 @@ final class UpdatePlan {
                 } else if (problem != null) {
                     obstacles.add("volume " + claim.getName() + " " + problem);
                 } else {
-                    requireAccess(volume);
                     volumes.add(volume);
                 }
-            }
-        }
-    }
-
-    /** A safe update that undoes itself needs no such check: it only returns to the files that it found. */
-    private void requireAccess(VolumeRecord volume) {
-        if (update.hasCaller()) {
-            CallerPermissions rights = CallerPermissions.of(CallerPermissions.access(before), update.getCaller());
-            String denial = VolumeFilePolicy.privilegeDenial(before, rights, volume);
-            if (denial != null) {
-                throw new CommandException(
-                        Code.PERMISSION_DENIED,
-                        "access denied: " + rights.callerName() + " may not restore volume " + volume.getName() + ": "
-                                + denial);
             }
         }
     }

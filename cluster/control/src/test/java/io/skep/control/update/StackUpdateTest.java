@@ -527,7 +527,7 @@ final class StackUpdateTest {
         run(start(web("app:2")).setCaller(anna));
         reach(Phase.SUCCEEDED);
 
-        assertThat(cluster.rejection(rollBack().setCaller(anna))).contains("may not restore volume", "service shop_db");
+        assertThat(cluster.rejection(rollBack().setCaller(anna))).contains("access denied", "service shop_db");
         run(rollBack());
         reach(Phase.SUCCEEDED);
     }

@@ -42,6 +42,7 @@ declare namespace Api {
   type Registry = Get<'registry'>;
   type RegistryImage = Item<Registry['Images']>;
   type Proxy = Get<'proxy'>;
+  type ExposureEntry = Item<Proxy['Exposure']>;
   type ProxyRoute = Item<Proxy['Routes']>;
   type Job = Get<'jobs/ID'>;
   type JobRun = Item<Job['Runs']>;

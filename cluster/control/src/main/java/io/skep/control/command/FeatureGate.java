@@ -150,6 +150,9 @@ public final class FeatureGate {
 
     /** Returns the feature of a command if it is above the level in use. */
     private static @Nullable Feature newFeature(ClusterState state, Command command) {
+        if (FeatureLevel.inUse(state) < FeatureLevel.DATA_ACTIVITIES && RouteFeatures.adaptsDevice(command)) {
+            return new Feature("a device's host-header or tls-legacy", FeatureLevel.DATA_ACTIVITIES);
+        }
         if (FeatureLevel.inUse(state) < FeatureLevel.OBSERVED_APPS && RouteFeatures.areUsedBy(state, command)) {
             return new Feature("this kind of HTTPS route or proxy setting", FeatureLevel.OBSERVED_APPS);
         }

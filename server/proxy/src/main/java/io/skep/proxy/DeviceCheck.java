@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides when a device is {@linkplain DeviceDiagnosis diagnosed}, and reports the causes as node conditions. New
- * settings get one TLS handshake. A request could wake a device's disks, so it is sent only after clients' requests
- * have all failed.
+ * settings get one TLS handshake, unless probes are off. A request could wake a device's disks, so it is sent only
+ * after clients' requests have all failed.
  *
  * <p>Thread-safe. One background thread diagnoses the devices in turn.
  */
@@ -68,7 +68,7 @@ final class DeviceCheck {
                         route,
                         new Device(
                                 new DeviceDiagnosis(trial, url),
-                                route.getOptions().hasTls()));
+                                route.hasProbe() && route.getOptions().hasTls()));
             } else if (url != null && known != null) {
                 observe(known, url, event -> events.contains(event + ":" + RouteMap.key(route)));
             }

@@ -8,6 +8,7 @@ import io.skep.wire.BackendTls;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxyTunnel;
+import io.skep.wire.RouteProbe;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -290,6 +291,7 @@ class RouteOptionsTest {
     private ProxyRoute.Builder device(String host, String path, String url, int port) {
         return route(host, path)
                 .setUrl(url + ":" + port)
+                .setProbe(RouteProbe.getDefaultInstance())
                 .setAddresses(0, url.substring(url.indexOf("//") + 2))
                 .setPort(port);
     }

@@ -97,6 +97,12 @@ final class RouteAddCommand implements Callable<Integer> {
     @Mixin
     private WideningOption unusedYes = new WideningOption();
 
+    @Option(
+            names = "--probe",
+            paramLabel = "PATH",
+            description = "Path to request regularly, or off (default: only connect)")
+    private String probe = "";
+
     RouteAddCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -120,6 +126,7 @@ final class RouteAddCommand implements Callable<Integer> {
                 loginExempt));
         settings.put("tls-legacy", tlsLegacy ? "true" : "");
         settings.put("host-header", hostHeader);
+        settings.put("probe", probe);
         settings.values().removeIf(String::isEmpty);
         daemon.api().call(HttpsProxyRoutes.PUT_ROUTE.at().withBody(new DeviceRoute(name, url, settings)));
         daemon.awaitApplied("proxy");

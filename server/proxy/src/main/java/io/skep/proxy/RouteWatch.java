@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,9 @@ final class RouteWatch {
      */
     record Via(String nodeId, ProbeClient client, boolean regular, boolean own) {}
 
+    /** While responses are invalid, one in this many probes tries the other protocol too. */
+    private static final int OTHER_PROTOCOL_PERIOD = 6;
+
     private final Map<String, ProbeRunner> runners = new TreeMap<>();
     private final String key;
     private ProxyRoute route;
@@ -36,6 +40,7 @@ final class RouteWatch {
     private boolean clientsKeepFailing;
 
     // Probes write these.
+    private final AtomicInteger misunderstood = new AtomicInteger();
     private volatile boolean triggered;
     private volatile boolean hasPassed;
     private volatile boolean grpc;
@@ -123,7 +128,9 @@ final class RouteWatch {
             result = cause(current, knock.get());
         }
         // A gRPC server may speak only HTTP/2.
-        if (result != null && (result.failure() == Kind.INVALID_RESPONSE || (triedGrpc && result.isUnconnected()))) {
+        if (result == null || !(result.failure() == Kind.INVALID_RESPONSE || (triedGrpc && result.isUnconnected()))) {
+            misunderstood.set(0);
+        } else if (misunderstood.getAndIncrement() % OTHER_PROTOCOL_PERIOD == 0) {
             ProbeResult other = client.probe(current, false, !triedGrpc);
             if (other != null && other.failure() == null) {
                 grpc = !triedGrpc;

@@ -66,6 +66,7 @@ export default function servicePage(route) {
   const subtitle = joined([
     isJob(service) ? link('Runs of this job', 'job', service.ID) : `${running} of ${plural(desired, 'task')} running`,
     stack && ['stack ', link(stack, 'stack', stack)],
+    !isJob(service) && link('Availability', 'availability', stack || service.Spec.Name),
   ], ' · ');
   return [
     pageHeader({ title: service.Spec.Name, parent: PARENT, status: observedStatus(service), subtitle, actions: actionBar([addName(service), ...serviceActions(service)]) }),

@@ -54,6 +54,8 @@ class ExposurePropertyTest {
             List.of("a.home", "x.apps.home", "y.apps.home", "z.y.apps.home", "a.test", "b.test");
     private static final List<String> PATHS =
             List.of("/", "/api", "/apiary", "/api/x", "/admin", "/api/admin", "/admin/api");
+    private static final List<String> OTHER_SPELLINGS =
+            List.of("/%61dmin", "//admin", "/ADMIN", "/%61pi", "/api//admin");
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
     private static final String APPS = """
 
@@ -212,12 +214,7 @@ class ExposurePropertyTest {
     }
 
     private static Request request(Random random) {
-        String path = pick(random, PATHS);
-        if (random.nextInt(5) == 0) {
-            path = pick(
-                    random,
-                    List.of(path.replace("/a", "/%61"), path.replace("/ad", "//ad"), path.replace("admin", "ADMIN")));
-        }
+        String path = pick(random, random.nextInt(4) == 0 ? OTHER_SPELLINGS : PATHS);
         return new Request(
                 pick(random, List.of(Client.values())),
                 random.nextInt(8) == 0,

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 
 /** A cluster state whose services and devices have random proxy labels, created with the leader's own commands. */
 final class RandomRoutes implements IdSource {
-    static final List<String> HOSTS = List.of("a.home", "*.apps.home", "x.apps.home", "a.test", "b.test");
-    static final List<String> PATHS = List.of("", "", "/api", "/admin", "/api/admin");
+    private static final List<String> HOSTS = List.of("a.home", "*.apps.home", "x.apps.home", "a.test", "b.test");
+    private static final List<String> PATHS = List.of("", "", "/api", "/admin", "/api/admin");
 
     private final Random random;
     private final List<String> accepted = new ArrayList<>();
@@ -57,12 +57,20 @@ final class RandomRoutes implements IdSource {
 
     private void addService(String name) {
         Map<String, String> labels = new TreeMap<>();
-        for (String route : List.of("", "b.", "c.", "d.").subList(0, 1 + random.nextInt(4))) {
+        // The same pages under two names are where one route bypasses another.
+        boolean mirrored = random.nextInt(3) == 0;
+        List<String> routes = List.of("", "b.", "c.", "d.");
+        for (String route : mirrored ? routes : routes.subList(0, 1 + random.nextInt(4))) {
             Map<String, String> values = settings();
             values.put("path", pick(PATHS));
             values.put("port", pick(List.of("80", "80", "80", "81")));
             if (route.isEmpty() || random.nextBoolean()) {
                 values.put("host", pick(HOSTS) + (random.nextInt(3) == 0 ? "," + pick(HOSTS) : ""));
+            }
+            if (mirrored) {
+                int index = routes.indexOf(route);
+                values.putAll(Map.of(
+                        "host", index < 2 ? "a.home" : "b.test", "path", index % 2 == 0 ? "" : "/admin", "port", "80"));
             }
             values.forEach((key, value) -> labels.put("io.skep.proxy." + route + key, value));
         }
@@ -77,6 +85,8 @@ final class RandomRoutes implements IdSource {
     private void addDevice(String url) {
         String name = pick(HOSTS) + pick(PATHS);
         Map<String, String> settings = settings();
+        // A sticky device would cost a restart of HAProxy.
+        settings.remove("options", "sticky,hsts");
         Command.Builder command = Command.newBuilder();
         command.getUpdateProxyBuilder()
                 .setOnlyRoutes(true)

@@ -48,10 +48,7 @@ final class PrivilegedVolumes {
             String source = mount.getSource();
             boolean kept = had.stream()
                     .anyMatch(old -> old.getSource().equals(source) && (mount.getReadonly() || !old.getReadonly()));
-            if (mount.getType() == Mount.Type.VOLUME
-                    && !source.isEmpty()
-                    && !kept
-                    && !rights.allows("volume", source)) {
+            if (MountData.of(mount).isVolume() && !source.isEmpty() && !kept && !rights.allows("volume", source)) {
                 String reason = denial(MountPolicy.expanded(source, spec.getAnnotations()), "", this::isInScope);
                 if (reason != null) {
                     return "it mounts volume " + source + " without the grant volume:" + source + ", and " + reason;
@@ -112,7 +109,7 @@ final class PrivilegedVolumes {
                 .flatMap(spec -> spec.getContainer().getMountsList().stream())
                 .distinct()
                 .filter(mount -> hostPath.isEmpty()
-                        ? mount.getType() == Mount.Type.VOLUME
+                        ? MountData.of(mount).isVolume()
                                 && mayBeEqual(
                                         name,
                                         MountPolicy.expanded(

@@ -167,7 +167,7 @@ public final class LabelSpelling {
         return near.isEmpty() ? withoutProxy(plain, labels) : EditDistance.closest(plain, near.stream());
     }
 
-    /** Returns the restricting label that a key such as {@code io.skep.login} shortens, or null. */
+    /** Returns the restricting label for a key that lacks only its part {@code proxy}, or null. */
     private static @Nullable String withoutProxy(String key, ObjectLabels labels) {
         String full = ProxyLabels.PREFIX + key.substring(SkepLabel.PREFIX.length());
         return labels.target() == LabelTarget.SERVICE && RESTRICTING.contains(full) ? full : null;

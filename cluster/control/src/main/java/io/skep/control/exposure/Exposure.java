@@ -162,7 +162,8 @@ public final class Exposure {
                     .filter(other -> !other.isRoute() && !other.target().udp())
                     .forEach(others::add);
         }
-        others.addAll(withOtherSpelling(entrance));
+        Stream.concat(Stream.of(entrance), List.copyOf(others).stream())
+                .forEach(way -> others.addAll(withOtherSpelling(way)));
         return others.stream()
                 .filter(other -> !entrance.audience().includes(other.audience()))
                 .toList();

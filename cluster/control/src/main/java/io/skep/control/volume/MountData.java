@@ -116,6 +116,11 @@ public sealed interface MountData {
         return mount().getTarget();
     }
 
+    /** Returns whether this is a volume of any driver, so that other mounts reach its data by its name. */
+    default boolean isVolume() {
+        return mount().getType() == Mount.Type.VOLUME;
+    }
+
     default boolean isAt(String path) {
         return MountLabels.normalized(target()).equals(MountLabels.normalized(path));
     }

@@ -8,6 +8,7 @@ import io.skep.wire.Command;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateProxy;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +73,16 @@ final class ExposureDiffTest {
         stack.deploy("app:1", labels);
         assertThat(addresses(ExposureWarnings.of(stack.state(), stack.web(), List.of())))
                 .isEqualTo(open);
+    }
+
+    @Test
+    void anotherSpellingUnderASecondNameBypassesALogin() {
+        stack.deploy("app:1", "x.path=/admin x.login=all b.host=b.org c.host=b.org c.path=/admin c.access=lan");
+        Exposure exposure = Exposure.of(stack.state());
+
+        assertThat(exposure.bypasses(Objects.requireNonNull(exposure.at("a.org", "/admin"))))
+                .extracting(Entrance::address)
+                .containsExactly("https://b.org/admin", "https://b.org");
     }
 
     @Test

@@ -73,7 +73,7 @@ class AvailabilityTest {
                         "--repository=" + lab.state().resolve("repository"))
                 .expect();
         for (String command :
-                List.of("restart shop_app", "backup run shop_data", "volume move shop_data " + second.name())) {
+                List.of("restart shop_app", "backup run shop_data", "volume move shop_data --to " + second.name())) {
             assertThat(serviceFindingsDuring(command))
                     .as(command)
                     .isNotEmpty()

@@ -37,7 +37,8 @@ export const availabilityTable = (apps) => table({
   key: (app) => `${app.Kind} ${app.Name}`,
   whenEmpty: 'There are no apps yet.',
   columns: [
-    { title: 'App', sortKey: (app) => app.Name, cell: (app) => [link(app.Name, 'availability', app.Name), ' ', quiet(app.Kind)] },
+    { title: 'App', sortKey: (app) => app.Name, cell: (app) => link(app.Name, 'availability', app.Name) },
+    { title: 'Kind', sortKey: (app) => app.Kind, cell: (app) => quiet(app.Kind) },
     { title: 'Now', sortKey: (app) => app.State, cell: (app) => stateBadge(app.State) },
     { title: '30 days', cell: dayBars },
     { title: 'Available', style: 'number', sortKey: (app) => app.Percent ?? -1, cell: ({ Percent }) => (typeof Percent === 'number' ? `${Percent.toFixed(2)}%` : '–') },

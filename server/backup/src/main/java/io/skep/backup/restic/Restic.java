@@ -46,6 +46,7 @@ public final class Restic implements AutoCloseable {
     private static final Duration LOCK_TIMEOUT = Duration.ofMinutes(2);
     private static final int LISTING_BYTES_MAX = 16 << 20;
     private static final long ALL_CORES_BYTES_MIN = 384L << 20;
+    private static final int LISTING_RESTARTS_MAX = 3;
     private static final int IDS_PER_COMMAND = 500;
     private static final int INCOMPLETE_SNAPSHOT = 3;
     private static final Pattern SNAPSHOT_SAVED = Pattern.compile("snapshot ([0-9a-f]{8,64}) saved");
@@ -169,7 +170,7 @@ public final class Restic implements AutoCloseable {
     /** Lists the snapshots of all Skep clusters, oldest first. */
     public List<ResticSnapshot> snapshots() throws IOException, InterruptedException {
         List<ResticSnapshot> snapshots = new ArrayList<>();
-        for (Map<?, ?> each : objects(query(QUERY_TIMEOUT, "snapshots", "--no-lock"))) {
+        for (Map<?, ?> each : listSnapshots()) {
             if (each.get("hostname") instanceof String host
                     && host.startsWith(ResticSnapshot.HOST_PREFIX)
                     && each.get("tags") instanceof List<?> tags
@@ -182,6 +183,23 @@ public final class Restic implements AutoCloseable {
             }
         }
         return SnapshotOrder.sorted(snapshots);
+    }
+
+    /** Starts again if a snapshot is removed meanwhile, because restic 0.14 retries each such one for minutes. */
+    private List<Map<?, ?>> listSnapshots(String... filters) throws IOException, InterruptedException {
+        List<String> arguments = new ArrayList<>(List.of("snapshots", "--no-lock", "--json"));
+        arguments.addAll(List.of(filters));
+        for (int restarts = 0; ; restarts++) {
+            ResticProcess process =
+                    restarts < LISTING_RESTARTS_MAX ? process().endingAtUnreadableSnapshot() : process();
+            byte[] json = process.run(command(arguments), QUERY_TIMEOUT, upTo(LISTING_BYTES_MAX));
+            if (!process.endedEarly()) {
+                if (process.exitCode() != 0) {
+                    throw process.failure();
+                }
+                return objects(JsonTree.read(json));
+            }
+        }
     }
 
     /** Adds the tags that make a new snapshot the latest one. All tags are separated by commas. */
@@ -271,7 +289,7 @@ public final class Restic implements AutoCloseable {
             }
             throw e;
         }
-        return objects(query(QUERY_TIMEOUT, "snapshots", "--no-lock", "--tag", tags)).stream()
+        return listSnapshots("--tag", tags).stream()
                 .filter(each -> each.get("original") instanceof String original && original.startsWith(snapshot))
                 .map(each -> String.valueOf(each.get("id")).substring(0, snapshot.length()))
                 .findAny();
@@ -401,13 +419,17 @@ public final class Restic implements AutoCloseable {
 
     private byte[] read(Duration timeout, List<String> arguments, int bytesMax)
             throws IOException, InterruptedException {
-        return execute(timeout, arguments, in -> {
+        return execute(timeout, arguments, upTo(bytesMax));
+    }
+
+    private static ResticProcess.Output<byte[]> upTo(int bytesMax) {
+        return in -> {
             byte[] bytes = in.readNBytes(bytesMax);
             if (in.read() >= 0) {
                 throw new IOException("it exceeds " + (bytesMax >> 20) + " MiB");
             }
             return bytes;
-        });
+        };
     }
 
     private <T> T execute(Duration timeout, List<String> arguments, ResticProcess.Output<T> output)

@@ -5,7 +5,6 @@ import io.skep.linux.OomScores;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +22,8 @@ final class ResticProcess {
     private int exitCode;
     private @Nullable Duration stallLimit;
     private volatile String status = "";
+    private boolean endsAtUnreadableSnapshot;
+    private volatile boolean endedEarly;
 
     /** Reads restic's standard output to its end. */
     @FunctionalInterface
@@ -39,6 +40,16 @@ final class ResticProcess {
     ResticProcess withStallLimit(@Nullable Duration limit) {
         stallLimit = limit;
         return this;
+    }
+
+    /** Ends restic as soon as it retries to load a snapshot. Only for commands that hold no lock. */
+    ResticProcess endingAtUnreadableSnapshot() {
+        endsAtUnreadableSnapshot = true;
+        return this;
+    }
+
+    boolean endedEarly() {
+        return endedEarly;
     }
 
     /** Receives the counters of a progress line. */
@@ -66,10 +77,8 @@ final class ResticProcess {
             FutureTask<T> result = new FutureTask<>(() -> output.read(process.getInputStream()));
             // Platform threads, because a read from a pipe blocks its carrier.
             Thread.ofPlatform().daemon().name("restic-output").start(result);
-            Thread errorReader = Thread.ofPlatform()
-                    .daemon()
-                    .name("restic-errors")
-                    .start(() -> readErrors(process.getErrorStream()));
+            Thread errorReader =
+                    Thread.ofPlatform().daemon().name("restic-errors").start(() -> readErrors(process));
             T value = await(result, process, timeout);
             if (!process.waitFor(Duration.ofMinutes(1))) {
                 throw new TimeoutException();
@@ -130,10 +139,15 @@ final class ResticProcess {
         }
     }
 
-    private void readErrors(InputStream in) {
-        try (BufferedReader reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8))) {
+    private void readErrors(Process process) {
+        try (BufferedReader reader = process.errorReader(StandardCharsets.UTF_8)) {
             for (String line = reader.readLine(); line != null; line = reader.readLine()) {
                 errors.add(line);
+                if (endsAtUnreadableSnapshot && line.contains("Load(<snapshot/") && line.contains("retrying")) {
+                    endedEarly = true;
+                    // Unlike Process.destroy, this leaves the pipes open for their readers.
+                    process.toHandle().destroy();
+                }
             }
         } catch (IOException _) {
             // The process was killed.

@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.skep.backup.run.RepositorySetup;
 import io.skep.wire.BackupRepository;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -19,6 +21,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -178,6 +181,53 @@ final class ResticTest {
                 assertThat(snapshot.tag()).isEqualTo("volume=a");
                 assertThat(snapshot.number()).isEqualTo(7);
             });
+        }
+    }
+
+    @Test
+    void doesNotWaitForASnapshotThatIsRemovedDuringTheListing() throws Exception {
+        BackupRepository local = localRepository();
+        String kept;
+        try (Restic restic = new Restic(local, directories())) {
+            kept = restic.backUp("file", new byte[1], "one", "volume=a").snapshot();
+        }
+        Path removed = Files.writeString(root.resolve("repository/snapshots/" + "0".repeat(64)), "old");
+        AtomicInteger attempts = new AtomicInteger();
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            Path path = root.resolve("repository" + exchange.getRequestURI().getPath());
+            if (path.equals(removed) && exchange.getRequestMethod().equals("GET")) {
+                attempts.incrementAndGet();
+                Files.deleteIfExists(removed);
+            }
+            serveRest(exchange, path);
+        });
+        server.start();
+        String location = "rest:http://127.0.0.1:" + server.getAddress().getPort() + "/";
+        try (Restic restic = new Restic(local.toBuilder().setLocation(location).build(), directories())) {
+            assertThat(restic.snapshots()).extracting(ResticSnapshot::shortId).containsExactly(kept);
+            // restic 0.14 gives up after ten retries.
+            assertThat(attempts).hasValueBetween(1, 9);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    private static void serveRest(HttpExchange exchange, Path path) throws IOException {
+        try (exchange) {
+            if (!Files.exists(path)) {
+                exchange.sendResponseHeaders(404, -1);
+            } else if (exchange.getRequestMethod().equals("HEAD")) {
+                exchange.getResponseHeaders().set("Content-Length", String.valueOf(Files.size(path)));
+                exchange.sendResponseHeaders(200, -1);
+            } else {
+                String[] names = path.toFile().list();
+                byte[] body = names == null
+                        ? Files.readAllBytes(path)
+                        : ("[\"" + String.join("\",\"", names) + "\"]").getBytes(ISO_8859_1);
+                exchange.sendResponseHeaders(200, body.length);
+                exchange.getResponseBody().write(body);
+            }
         }
     }
 

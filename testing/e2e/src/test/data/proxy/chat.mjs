@@ -27,7 +27,8 @@ async function session(address, slot) {
 
 if (addresses.length === 0) {
   const { Server } = load('socket.io');
-  new Server(3001).on('connection', (socket) => socket.on('task', (reply) => reply(os.hostname())));
+  // On a busy machine, the TLS handshakes of 30 sessions can outlast the default of 10 s.
+  new Server(3001, { upgradeTimeout: 60_000 }).on('connection', (socket) => socket.on('task', (reply) => reply(os.hostname())));
   await import('./app.mjs');
 }
 for (const address of addresses) {

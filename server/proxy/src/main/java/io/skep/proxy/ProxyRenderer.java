@@ -36,6 +36,7 @@ final class ProxyRenderer {
         ProxySettings settings = config.getSettings();
         HaproxyDraft draft = new HaproxyDraft();
         draft.file(MAINTENANCE_FILE, MAINTENANCE_PAGE);
+        RefusalPages.FILES.forEach(draft::file);
         draft.map("lan.map", lan(settings, host));
         draft.map("ports.map", ports(settings));
         CertificateRenderer.addTo(draft, config);

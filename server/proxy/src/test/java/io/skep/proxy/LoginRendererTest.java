@@ -109,6 +109,17 @@ class LoginRendererTest {
     }
 
     @Test
+    void aRefusedBrowserGetsAPage() throws Exception {
+        String html = "-HAccept: text/html,*/*";
+        assertThat(curl("blog", "/my/admin", html, cookie("a1", "blog")))
+                .startsWith("HTTP/2 403")
+                .contains("text/html", "<b>anna</b>", "<b>blog.apps.home</b>", "https://skep.home/login.html?apps");
+        assertThat(curl("a", "/.skep-login?code=a1.1.0", html))
+                .startsWith("HTTP/2 403")
+                .contains("<h1>The login did not finish</h1>");
+    }
+
+    @Test
     void aTokenIsAlsoThePasswordOfItsName() throws Exception {
         assertThat(curl("a", "/", "-uanyone:secret", "--anyauth", "-XPROPFIND")).contains(ADMITTED);
         assertThat(curl("blog", "/my/admin", "-uzoë:secret")).contains("anna may not use");
@@ -356,8 +367,12 @@ class LoginRendererTest {
                 .setPort(port)
                 .addSources("127.0.0.1/32")
                 .setClientAddress("x-forwarded-for");
+        config.addRoutesBuilder().setHost("nas.apps.home").setDashboard(true).setLanOnly(true);
         apply();
         String client = "-HX-Forwarded-For: 127.0.0.1";
+        assertThat(curl(port, "http://nas.apps.home", client, "-HAccept: text/html"))
+                .startsWith("HTTP/1.1 403")
+                .contains("<h1>Only on the local network</h1>", "your address is 127.0.0.1.");
         assertThat(curl(port, "http://tv.apps.home", client)).startsWith("HTTP/1.1 401");
         assertThat(curl(port, "http://tv.apps.home", client, cookie("a1", "tv")))
                 .contains(ADMITTED);

@@ -5,7 +5,7 @@ import { ApiError, login } from './lib/api.js';
 import { byId, h, render } from './lib/dom.js';
 import { capitalize, errorMessage } from './lib/format.js';
 import { createPasskey, logInWithPasskey, readInvitation } from './lib/passkeys.js';
-import { code, notice } from './ui/components.js';
+import { breakable, code, notice } from './ui/components.js';
 
 const app = /^[?#]app=([\w.-]+):(\w+):(.*)/.exec(location.search.startsWith('?app=') ? location.search : location.hash);
 const appFragment = app?.[0].startsWith('?') ? location.hash : '';
@@ -15,7 +15,7 @@ const onlyApps = location.search === '?apps';
 
 /** @typedef {{User: string, Guest: boolean, Apps: string[]}} Self */
 
-/** @type {{invitation?: Api.Invitation, self?: Self, problem: string, busy: boolean}} */
+/** @type {{invitation?: Api.Invitation, self?: Self, refused?: boolean, problem: string, busy: boolean}} */
 const state = { problem: '', busy: false };
 
 /**
@@ -57,7 +57,14 @@ async function resume() {
   });
   update({ self: app || onlyApps || self?.Guest ? self : undefined, invitation: undefined });
   if (self && app) {
-    location.replace((await login('app', { Host: app[1], State: app[2], Path: app[3] })).URL + appFragment);
+    try {
+      location.replace((await login('app', { Host: app[1], State: app[2], Path: app[3] })).URL + appFragment);
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 403)) {
+        throw error;
+      }
+      update({ refused: true });
+    }
   }
 }
 
@@ -65,7 +72,9 @@ const logOut = () => login('logout', {}).then(() => location.reload());
 
 /** @param {Self} self */
 const appList = ({ User, Apps }) => [
-  h('h1', {}, `Logged in as ${User}`),
+  h('h1', {}, breakable(state.refused ? `No access to ${app?.[1]}` : `Logged in as ${User}`)),
+  state.refused && h('p', {}, 'You are logged in as ', h('b', {}, User), '. Ask the administrator of this app for access.'),
+  Apps.length > 0 && h('h2', {}, 'Your apps'),
   state.problem && notice('critical', state.problem),
   Apps.length
     ? h('ul', { 'aria-label': 'Your apps' }, Apps.map((url) => h('li', {}, h('a', { href: url }, url.replace('https://', '')))))
@@ -79,7 +88,7 @@ function update(change) {
   const logo = h('img', { src: 'icon.svg', alt: '', width: 48, height: 48 });
   render(byId('login'), self ? [logo, appList(self)] : [
     logo,
-    h('h1', {}, invitation ? `Welcome, ${invitation.User}` : `Log in to ${app?.[1] ?? 'Skep'}`),
+    h('h1', {}, invitation ? `Welcome, ${invitation.User}` : breakable(`Log in to ${app?.[1] ?? 'Skep'}`)),
     h('p', { class: 'quiet' }, invitation
       ? ['You are invited to ', h('b', {}, location.hostname), ` as ${invitation.Role}. A passkey logs you in with your fingerprint, face or PIN.`]
       : location.hostname),

@@ -10,9 +10,35 @@ import { icon } from './icons.js';
 /** @typedef {import('../lib/dom.js').Child} Child */
 /** @typedef {import('../state/model.js').Status} Status */
 
+const LONG_NAME = /(\S{21,})/;
+/** A part of this length is an ID or a digest, which may break anywhere. */
+const ID_LENGTH_MIN = 25;
+const UNBREAKABLE_TAGS = new Set(['button', 'select', 'textarea', 'time']);
+
 /** @type {Map<string, string>} */
 const searches = new Map();
 let copiedCommand = '';
+
+/** @param {string} name */
+const nameParts = (name) => name.split(/(?<=\w[/:@_=,-]|[a-z]\.)/i)
+  .map((part, index) => [index > 0 && h('wbr', {}), part.length < ID_LENGTH_MIN ? part : h('span', { class: 'anywhere' }, part)]);
+
+/**
+ * Lets long names, such as images and paths, wrap after their separators.
+ * @param {Child} child
+ * @returns {Child}
+ */
+export function breakable(child) {
+  if (Array.isArray(child)) {
+    return child.map(breakable);
+  }
+  if (child && typeof child === 'object') {
+    return UNBREAKABLE_TAGS.has(child.tag) ? child : { ...child, children: child.children.map(breakable) };
+  }
+  return typeof child === 'string' && LONG_NAME.test(child)
+    ? h('span', {}, child.split(LONG_NAME).map((text, index) => (index % 2 ? nameParts(text) : text)))
+    : child;
+}
 
 /**
  * @param {Child} text
@@ -54,7 +80,7 @@ export function relativeTime(time) {
 export const pageHeader = ({ title, parent, status, subtitle, actions }) => h('header', { class: 'page-header' },
   h('div', {},
     parent && h('a', { class: 'back', href: routeTo(...parent.slice(1)) }, parent[0]),
-    h('div', { class: 'title' }, h('h1', {}, title), status && badge(status)),
+    h('div', { class: 'title' }, h('h1', {}, breakable(title)), status && badge(status)),
     subtitle && h('p', { class: 'quiet' }, subtitle)),
   actions);
 
@@ -81,7 +107,7 @@ export const empty = (...children) => h('p', { class: 'empty' }, children);
  * @param {Child[]} children
  */
 export const notice = (tone, ...children) =>
-  h('div', { class: `notice ${tone}`, role: tone === 'critical' ? 'alert' : undefined }, icon(tone), h('div', {}, children));
+  h('div', { class: `notice ${tone}`, role: tone === 'critical' ? 'alert' : undefined }, icon(tone), h('div', {}, breakable(children)));
 
 /**
  * The page of an object that has been removed.
@@ -112,7 +138,7 @@ export function whenLoaded({ data, error }, show) {
  */
 export const properties = (rows) => h('dl', { class: 'properties' }, rows
   .filter(([, value]) => (Array.isArray(value) ? value.length > 0 : value || value === 0))
-  .map(([name, value]) => h('div', { key: name }, h('dt', {}, name), h('dd', {}, value))));
+  .map(([name, value]) => h('div', { key: name }, h('dt', {}, name), h('dd', {}, breakable(value)))));
 
 /**
  * Values in monospace, one per line.
@@ -142,7 +168,7 @@ export function commandLine(command) {
     redraw();
   };
   return h('div', { class: 'command' },
-    h('pre', {}, command),
+    h('pre', {}, breakable(command)),
     h('button', { type: 'button', class: 'small', onclick: copy }, copiedCommand === command ? 'Copied' : 'Copy'));
 }
 

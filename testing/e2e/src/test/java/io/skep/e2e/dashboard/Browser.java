@@ -57,6 +57,7 @@ final class Browser implements AutoCloseable {
             const stops = [...scope.querySelectorAll('a[href], button, input, select, textarea, summary, [tabindex]')]
               .filter((element) => element.tabIndex >= 0 && element.checkVisibility());
             const nameOf = (element) => element.ariaLabel ?? element.labels?.[0]?.firstChild.nodeValue
+              ?? (element.type === 'checkbox' ? element.labels[0]?.innerText.trim().split('\\n')[0] : null)
               ?? (element.closest('#sidebar nav') ? element.querySelector('span') : element).innerText.trim();
             const target = stops.find((element) => nameOf(element) === name && element.ariaDisabled !== 'true');
             const focused = document.activeElement;

@@ -13,8 +13,9 @@ const SVG_TAGS = new Set(['svg', 'path']);
 const rendered = new WeakMap();
 
 /**
- * Describes an element. Besides attributes, event handlers and `style`, there are two special properties:
+ * Describes an element. Besides attributes, event handlers and `style`, there are three special properties:
  * `key` identifies it among its siblings, and `mount(element)` takes over its content and may return a cleanup function.
+ * `attach(element)` is like `mount`, but leaves the content to the children.
  * @param {string} tag
  * @param {Record<string, any>} props
  * @param {Child[]} children
@@ -57,7 +58,7 @@ function setProperty(element, name, value) {
     Object.assign(element.style, value);
   } else if (value === undefined || value === null || value === false) {
     element.removeAttribute(name);
-  } else if (name !== 'key' && name !== 'mount') {
+  } else if (name !== 'key' && name !== 'mount' && name !== 'attach') {
     element.setAttribute(name, value === true ? '' : escapeControls(String(value)));
   }
 }
@@ -83,7 +84,7 @@ function patch(element, key, { props, children }) {
       setProperty(element, name, props[name]);
     }
   }
-  rendered.set(element, { key, props, unmount: previous ? previous.unmount : props.mount?.(element) });
+  rendered.set(element, { key, props, unmount: previous ? previous.unmount : (props.mount ?? props.attach)?.(element) });
 }
 
 /** @param {Node} node */

@@ -49,7 +49,12 @@ export function formatBytes(bytes) {
 }
 
 /** @param {number} cores */
-export const formatCores = (cores) => `${cores.toFixed(cores < 10 ? 2 : 1)} cores`;
+export function formatCores(cores) {
+  if (cores < 0.001) {
+    return 'idle';
+  }
+  return plural(Number(cores.toFixed(cores < 0.01 ? 3 : 2)), 'core');
+}
 
 /** @param {number} fraction */
 export const formatPercent = (fraction) => `${Math.round(100 * fraction)}%`;

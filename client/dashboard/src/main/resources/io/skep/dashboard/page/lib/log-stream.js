@@ -2,16 +2,11 @@
 
 import { streamBytes, streamJson } from './api.js';
 
-// eslint-disable-next-line no-control-regex -- it matches terminal escape sequences
-const TERMINAL_ESCAPES = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?)/g;
 const TASK_ID = /com\.docker\.swarm\.task\.id=(\w+)/;
 const HEADER_BYTES = 8;
 const NEWLINE = 10;
 
 /** @typedef {{stream: 'stdout' | 'stderr' | 'notice', time: string, taskId: string, text: string, source?: string}} LogLine */
-
-/** @param {string} text */
-export const plainText = (text) => text.replace(TERMINAL_ESCAPES, '').trimEnd();
 
 /**
  * @param {number} stream the frame's type: 1 for stdout, 2 for stderr, 3 for an error of the daemon
@@ -27,7 +22,7 @@ function parseFrame(stream, frame) {
     stream: stream === 2 ? 'stderr' : 'stdout',
     time: fields[1],
     taskId: TASK_ID.exec(fields[2])?.[1] ?? '',
-    text: plainText(fields[3]),
+    text: fields[3].trimEnd(),
   };
 }
 
@@ -77,6 +72,6 @@ export const searchLogs = (name, options, signal, onLine) =>
       onLine({ stream: 'notice', time: '', taskId: '', text: `Warning: ${entry.Warning}` });
     } else if (entry.Time) {
       const stream = entry.Stream === 'stderr' ? 'stderr' : 'stdout';
-      onLine({ stream, time: entry.Time, taskId: entry.TaskID ?? '', source: entry.Source, text: plainText(entry.Text ?? '') });
+      onLine({ stream, time: entry.Time, taskId: entry.TaskID ?? '', source: entry.Source, text: (entry.Text ?? '').trimEnd() });
     }
   });

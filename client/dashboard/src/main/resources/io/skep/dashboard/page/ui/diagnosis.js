@@ -3,11 +3,12 @@
 import { isUnsupported } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capitalize, plural } from '../lib/format.js';
-import { plainText, streamLogs } from '../lib/log-stream.js';
+import { streamLogs } from '../lib/log-stream.js';
 import { poll, query } from '../lib/query.js';
 import { hasFailed, newestFirst, taskName } from '../state/model.js';
 import { card, empty, link, properties, relativeTime, whenLoaded } from './components.js';
 import { hintList } from './findings-list.js';
+import { logText } from './log-text.js';
 
 /** @typedef {import('../state/cluster.js').Task} Task */
 
@@ -55,7 +56,7 @@ function lastLogLines(ownerId, failed) {
   return card({ title: `Last logs of ${taskName(task)}`, aside: link(['failed ', relativeTime(task.changedAt)], 'task', task.id, 'logs') },
     whenLoaded(result, ({ lines }) => (lines.length === 0
       ? empty('The task wrote no logs.')
-      : h('div', { class: 'log' }, lines.map((line) => h('p', { class: line.stream }, h('span', {}, line.text)))))));
+      : h('div', { class: 'log' }, lines.map((line) => h('p', { class: line.stream }, logText(line.text)))))));
 }
 
 /** @param {string} id a service or task that has failed */
@@ -64,7 +65,7 @@ function firstFailure(id) {
   return last && card({ title: `First failure of ${first.Name}`, aside: link([`${first.Reason}, `, relativeTime(Date.parse(first.Time))], 'logs', first.TaskID) },
     first.Lines.length === 0
       ? empty('The task wrote no logs.')
-      : h('div', { class: 'log' }, first.Lines.map((line) => h('p', {}, h('span', {}, plainText(line))))));
+      : h('div', { class: 'log' }, first.Lines.map((line) => h('p', {}, logText(line.trimEnd())))));
 }
 
 /**

@@ -1,15 +1,18 @@
 // The log of a stack, service or task: live, or searched on the nodes. It manages its own elements, because it may hold thousands of lines.
 
 import { h, inputValue, render } from '../lib/dom.js';
-import { errorMessage, escapeControls, formatClock, formatDateTime, formatNumber, plural } from '../lib/format.js';
+import { errorMessage, formatClock, formatDateTime, formatNumber, plural } from '../lib/format.js';
 import { searchLogs, streamLogs } from '../lib/log-stream.js';
 import { cluster } from '../state/cluster.js';
 import { taskName } from '../state/model.js';
+import { logText, plainText } from './log-text.js';
 
 const LINES_MAX = 5000;
 const TAIL = 500;
 const FLUSH_MILLIS = 50;
 const TYPING_MILLIS = 500;
+const DOWNLOAD_MILLIS = 60_000;
+const SOURCE_COLOURS = ['cyan', 'magenta', 'green', 'blue', 'yellow'];
 
 /** By the value of the search's parameter "since". */
 const PERIODS = [['', 'Live'], ['1h', 'Last hour'], ['24h', 'Last day'], ['72h', 'Last 3 days'], ['0', 'All kept logs']];
@@ -18,19 +21,10 @@ const PERIODS = [['', 'Live'], ['1h', 'Last hour'], ['24h', 'Last day'], ['72h',
 /** @typedef {LogLine & {source: string, element: HTMLElement}} Row */
 
 /**
- * @param {string} text
- * @param {string} term in lower case
+ * Sources whose names differ only in the replica's number get neighbouring colours.
+ * @param {string} source
  */
-function highlight(text, term) {
-  const lower = text.toLowerCase();
-  const parts = [];
-  let from = 0;
-  for (let at = term ? lower.indexOf(term) : -1; at >= 0; at = lower.indexOf(term, from)) {
-    parts.push(text.slice(from, at), h('mark', {}, text.slice(at, at + term.length)));
-    from = at + term.length;
-  }
-  return [...parts, text.slice(from)];
-}
+const sourceColour = (source) => SOURCE_COLOURS[[...source].reduce((sum, character) => sum + character.charCodeAt(0), 0) % SOURCE_COLOURS.length];
 
 class LogViewer {
   /** @type {Row[]} */
@@ -60,7 +54,8 @@ class LogViewer {
       h('header', {},
         h('div', { class: 'actions' },
           h('input', { type: 'search', placeholder: 'Search logs', 'aria-label': 'Search logs', oninput }),
-          h('select', { 'aria-label': 'Period', onchange }, PERIODS.map(([value, label]) => h('option', { value }, label)))),
+          h('select', { 'aria-label': 'Period', onchange }, PERIODS.map(([value, label]) => h('option', { value }, label))),
+          h('button', { type: 'button', onclick: () => this.download() }, 'Download')),
         h('span', { class: 'quiet' })),
       h('div', { class: 'log', tabindex: 0, role: 'log', 'aria-live': 'off', 'aria-label': 'Log lines' }),
     ]);
@@ -118,7 +113,7 @@ class LogViewer {
    */
   insert(line) {
     const task = this.kind === 'service' ? cluster.tasks.get(line.taskId) : undefined;
-    const row = { ...line, text: escapeControls(line.text), source: line.source ?? (task ? taskName(task) : ''), element: document.createElement('p') };
+    const row = { ...line, source: line.source ?? (task ? taskName(task) : ''), element: document.createElement('p') };
     row.element.className = line.stream;
     this.draw(row);
     const index = line.time ? this.rows.findLastIndex((other) => other.time <= line.time) + 1 : this.rows.length;
@@ -128,9 +123,9 @@ class LogViewer {
 
   /** @param {Row} row */
   draw({ element, time, source, text }) {
-    element.hidden = Boolean(time) && !`${source} ${text}`.toLowerCase().includes(this.term);
+    element.hidden = Boolean(time) && !`${source} ${plainText(text)}`.toLowerCase().includes(this.term);
     const formatTime = new Date(time).toDateString() === new Date().toDateString() ? formatClock : formatDateTime;
-    render(element, [time && h('time', {}, formatTime(time)), source && h('b', {}, source), h('span', {}, highlight(text, this.term))]);
+    render(element, [time && h('time', {}, formatTime(time)), source && h('b', { class: sourceColour(source) }, source), logText(text, this.term)]);
   }
 
   /** @param {string} text */
@@ -144,6 +139,17 @@ class LogViewer {
     this.rows.forEach((row) => this.draw(row));
     this.list.scrollTop = this.list.scrollHeight;
     this.showCount();
+  }
+
+  /** Saves the lines that are shown, as plain text. */
+  download() {
+    const lines = this.rows.filter((row) => row.time && !row.element.hidden)
+      .map(({ time, source, text }) => `${plainText([time, source, text].filter(Boolean).join(' '))}\n`);
+    const task = cluster.tasks.get(this.id);
+    const name = task ? taskName(task) : cluster.services.get(this.id)?.Spec.Name ?? this.id;
+    const href = URL.createObjectURL(new Blob(lines, { type: 'application/octet-stream' }));
+    Object.assign(document.createElement('a'), { href, download: `${name}.log` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MILLIS);
   }
 
   showCount() {

@@ -1,9 +1,9 @@
-// A sortable table that shows long lists a page at a time. On a phone, each row becomes a block.
+// A sortable table that shows long lists a page at a time. Where its columns do not fit, each row becomes a block.
 
 import { h } from '../lib/dom.js';
 import { compareText, formatNumber } from '../lib/format.js';
 import { redraw } from '../lib/redraw.js';
-import { empty } from './components.js';
+import { breakable, empty } from './components.js';
 
 /** @typedef {import('../lib/dom.js').Child} Child */
 
@@ -16,6 +16,9 @@ import { empty } from './components.js';
  * @property {'number' | 'nowrap' | 'buttons'} [style]
  */
 
+/** The width below which the container query in components.css turns rows into blocks. */
+const BLOCKS_BELOW_EM = 41;
+
 /** @type {Map<string, {sortBy: string, descending: boolean, pages: number}>} by the table's label */
 const states = new Map();
 
@@ -24,6 +27,22 @@ const states = new Map();
  * @param {string | number} b
  */
 const compare = (a, b) => (typeof a === 'number' && typeof b === 'number' ? a - b : compareText(String(a), String(b)));
+
+/**
+ * Raises that width to what the columns need without breaking a word.
+ * @param {HTMLElement} container
+ */
+function fitColumns(container) {
+  const observer = new ResizeObserver(() => {
+    const needed = container.scrollWidth;
+    if (needed > container.clientWidth + 1 && container.querySelector('thead')?.checkVisibility()) {
+      // An observer must not resize what it observes.
+      requestAnimationFrame(() => Object.assign(container.style, { fontSize: `${needed / BLOCKS_BELOW_EM}px` }));
+    }
+  });
+  [container, ...container.children].forEach((element) => observer.observe(element));
+  return () => observer.disconnect();
+}
 
 /**
  * @template T
@@ -59,12 +78,12 @@ export function table({ label, rows, key, columns: optionalColumns, whenEmpty, s
       sortable ? h('button', { type: 'button', onclick }, title) : h('span', { class: style === 'buttons' && 'visually-hidden' }, title));
   };
   return [
-    h('div', { class: columns.length > 6 ? 'table wide' : 'table' }, h('table', { 'aria-label': label },
+    h('div', { key: label, class: columns.length > 6 ? 'table wide' : 'table', attach: fitColumns }, h('table', { 'aria-label': label },
       h('thead', {}, h('tr', {}, columns.map(heading))),
       h('tbody', {}, shown.map((row) => h('tr', { key: key(row), 'data-service': serviceId?.(row) },
         columns.map((column, index) => (index === 0
-          ? h('th', { scope: 'row' }, column.cell(row))
-          : h('td', { class: column.style, 'data-label': column.title }, column.cell(row))))))))),
+          ? h('th', { scope: 'row', class: column.style }, breakable(column.cell(row)))
+          : h('td', { class: column.style, 'data-label': column.title }, breakable(column.cell(row)))))))))),
     shown.length < rows.length && h('p', { class: 'more' },
       `${formatNumber(shown.length)} of ${formatNumber(rows.length)}`,
       h('button', { type: 'button', class: 'small', onclick: () => update({ pages: 2 * state.pages }) }, 'Show more')),

@@ -1,7 +1,7 @@
 // Charts of the history that the nodes keep, and of the live usage since the dashboard was opened.
 
 import { h, inputValue } from '../lib/dom.js';
-import { capitalize, formatBytes, formatCores } from '../lib/format.js';
+import { capitalize, formatBytes, formatCores, formatDuration } from '../lib/format.js';
 import { poll } from '../lib/query.js';
 import { redraw } from '../lib/redraw.js';
 import { STEP_MILLIS, usageHistory } from '../state/usage.js';
@@ -17,7 +17,7 @@ import { card, empty, quiet, whenLoaded } from './components.js';
  * @property {string} metric
  * @property {string} [label]
  * @property {(value: number) => string} format
- * @property {number} [scaleMin]
+ * @property {number} [scaleMin] the top of the scale, while no value exceeds it
  * @property {boolean} [total] the values are counts, so the caption has their sum instead of the last one
  */
 
@@ -25,9 +25,13 @@ const HEIGHT = 100;
 const STEPS_MIN = 8;
 /** An idle container's noise should not fill the chart. */
 const CORES_SCALE_MIN = 0.1;
+const BYTES_SCALE_MIN = 2 ** 20;
 const HISTORY_MAX_AGE_MILLIS = 60_000;
 const RANGES = { live: 'Live', '1h': 'Last hour', '24h': 'Last 24 hours', '7d': 'Last 7 days', '30d': 'Last 30 days' };
 const TIMES = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
+const CLOCK = new Intl.DateTimeFormat(undefined, { hour: 'numeric', minute: '2-digit' });
+const DATES = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' });
+const DATES_FROM_MILLIS = 2 * 24 * 3_600_000;
 
 let chosenRange = '';
 /** @type {number | undefined} the pointer's position in a chart, from 0 to 1 */
@@ -55,6 +59,23 @@ function segments(values, scale) {
   return result;
 }
 
+/**
+ * Returns the top of a chart's scale: a round number whose half is round too.
+ * @param {Chart} options
+ * @param {number} peak
+ */
+function scaleTop({ format, scaleMin }, peak) {
+  const least = scaleMin || 2;
+  if (peak <= least) {
+    return least;
+  }
+  if (format === formatBytes) {
+    return 2 ** Math.ceil(Math.log2(peak));
+  }
+  const step = 2 * 10 ** Math.floor(Math.log10(peak));
+  return step * Math.ceil(peak / step);
+}
+
 /** @param {PointerEvent} event */
 function trackPointer({ type, clientX, currentTarget }) {
   const { left, width } = /** @type {Element} */ (currentTarget).getBoundingClientRect();
@@ -68,20 +89,28 @@ function trackPointer({ type, clientX, currentTarget }) {
  * @param {number} startMillis
  * @param {number} stepMillis
  */
-function chart({ metric, label = metric, format, scaleMin, total }, values, startMillis, stepMillis) {
+function chart(options, values, startMillis, stepMillis) {
+  const { metric, label = metric, format, total } = options;
   const known = values.filter((value) => !Number.isNaN(value));
   const peak = Math.max(0, ...known);
   const summary = total ? known.reduce((sum, value) => sum + value, 0) : known.at(-1) ?? NaN;
   const step = pointer === undefined ? undefined : Math.min(values.length - 1, Math.floor(pointer * values.length));
   const shown = step === undefined ? summary : values[step];
-  const runs = segments(values, Math.max(scaleMin || 1, 1.2 * peak));
+  const top = scaleTop(options, peak);
+  const runs = segments(values, top);
+  const spanMillis = values.length * stepMillis;
+  const ticks = [0, 0.5].map((share) => (spanMillis < DATES_FROM_MILLIS ? CLOCK : DATES).format(startMillis + share * spanMillis));
+  const peakText = format(peak) !== format(0) && `peak ${format(peak)}${total ? ` in ${formatDuration(stepMillis)}` : ''}`;
   return h('figure', { class: 'chart' },
-    h('figcaption', {}, quiet(label), h('b', {}, Number.isNaN(shown) ? 'no data' : format(shown)), quiet(known.length > 0 && `peak ${format(peak)}`)),
+    h('figcaption', {}, quiet(label), h('b', {}, Number.isNaN(shown) ? 'no data' : format(shown)),
+      quiet(step === undefined ? peakText : TIMES.format(startMillis + step * stepMillis))),
+    h('div', { class: 'scale', 'aria-hidden': 'true' }, [format(top), format(top / 2), '0'].map((text) => h('span', {}, text))),
     h('svg', { viewBox: `0 0 ${values.length} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true', onpointermove: trackPointer, onpointerleave: trackPointer },
+      h('path', { class: 'grid', d: `${[1, HEIGHT / 2, HEIGHT - 1].map((y) => `M0,${y}H${values.length}`).join('')}M${values.length / 2},0V${HEIGHT}` }),
       h('path', { class: 'area', d: runs.map(({ from, to, points }) => `M${from},${HEIGHT} ${points} ${to},${HEIGHT}z`).join('') }),
       h('path', { class: 'line', d: runs.map(({ points }) => `M${points}`).join('') }),
       step !== undefined && h('path', { class: 'line', d: `M${step + 0.5},0V${HEIGHT}` })),
-    h('div', { class: 'axis' }, quiet(TIMES.format(startMillis + (step ?? 0) * stepMillis)), step === undefined && quiet('now')));
+    h('div', { class: 'axis' }, [...ticks, 'now'].map((text) => h('span', {}, text))));
 }
 
 /**
@@ -139,8 +168,8 @@ export function historyCard(title, subject, charts, { live, range: initial = '1h
  */
 export const usageCharts = ({ cpu, memory, disk }) => [
   { metric: 'CPU', format: formatCores, scaleMin: cpu || CORES_SCALE_MIN },
-  { metric: 'MemoryBytes', label: 'Memory', format: formatBytes, scaleMin: memory },
-  { metric: 'DiskBytes', label: 'Disk', format: formatBytes, scaleMin: disk },
+  { metric: 'MemoryBytes', label: 'Memory', format: formatBytes, scaleMin: memory || BYTES_SCALE_MIN },
+  { metric: 'DiskBytes', label: 'Disk', format: formatBytes, scaleMin: disk || BYTES_SCALE_MIN },
 ];
 
 /**

@@ -9,14 +9,14 @@ declare namespace Api {
   type RouteOf<Path extends string> = {
     [Route in keyof Paths]: Path extends Template<Route> ? (Slashes<Path> extends Slashes<Route> ? Route : never) : never;
   }[keyof Paths];
-  type Operation<Method extends 'get' | 'post', Path extends string> = NonNullable<Paths[RouteOf<`/${Path}`>][Method]>;
+  type Operation<Method extends 'get' | 'post' | 'put', Path extends string> = NonNullable<Paths[RouteOf<`/${Path}`>][Method]>;
   type Content<Message> = Message extends { content: infer Media } ? Media[keyof Media] : never;
 
   /** Docker's endpoints are not described, so their bodies are `any`. */
-  type Response<Method extends 'get' | 'post', Path extends string> = Path extends `skep/${string}`
+  type Response<Method extends 'get' | 'post' | 'put', Path extends string> = Path extends `skep/${string}`
     ? Operation<Method, Path> extends { responses: infer All } ? Content<All[Exclude<keyof All, 'default'>]> : never
     : any;
-  type Request<Path extends string> = Path extends `skep/${string}` ? Body<Operation<'post', Path>> : any;
+  type Request<Path extends string, Method extends 'post' | 'put' = 'post'> = Path extends `skep/${string}` ? Body<Operation<Method, Path>> : any;
   type Body<Post> = Post extends { requestBody?: never } ? Record<string, never> | undefined : Post extends { requestBody?: infer Message } ? Content<Message> : never;
   type Get<Path extends string> = Response<'get', `skep/${Path}`>;
   type Item<List> = List extends (infer Element)[] ? Element : never;

@@ -16,7 +16,8 @@ final class BrowserRequests {
     private static final String API = "/api";
     private static final String COMPOSE = "/compose/";
     private static final Pattern VERSIONED = Pattern.compile("/v1\\.[0-9]{1,3}/[^#\\s]+");
-    private static final Set<HttpMethod> METHODS = Set.of(HttpMethod.GET, HttpMethod.POST, HttpMethod.DELETE);
+    private static final Set<HttpMethod> METHODS =
+            Set.of(HttpMethod.GET, HttpMethod.POST, HttpMethod.PUT, HttpMethod.DELETE);
 
     private BrowserRequests() {}
 

@@ -139,7 +139,8 @@ class DashboardServerTest {
         getsNothing("POST " + basePath + "compose/deploy HTTP/1.1", name, session, "Content-Length: 0");
         getsNothing(
                 "POST " + basePath + "compose/deploy HTTP/1.1", name, "Origin: http://" + host, "Content-Length: 0");
-        getsNothing("PUT " + basePath + "api/v1.44/x HTTP/1.1", name, session, "Origin: http://" + host);
+        getsNothing("PUT " + basePath + "api/v1.44/x HTTP/1.1", name, session);
+        getsNothing("PATCH " + basePath + "api/v1.44/x HTTP/1.1", name, session, "Origin: http://" + host);
         getsNothing(
                 "GET " + basePath + "api/v1.44/exec/1/start HTTP/1.1",
                 name,

@@ -74,7 +74,7 @@ async function readError(response) {
 }
 
 /** @type {(warnings: string[]) => Promise<boolean>} */
-let acceptsWidening = () => Promise.resolve(false);
+export let acceptsWidening = () => Promise.resolve(false);
 
 /**
  * Sets the question that precedes each request which widens access.
@@ -91,7 +91,7 @@ export function onWidening(ask) {
  * @param {AbortSignal} [signal]
  * @returns {Promise<Response>}
  */
-async function send(method, url, body, signal, mayWiden = false) {
+export async function send(method, url, body, signal, mayWiden = false) {
   const headers = new Headers(mayWiden ? {} : { 'Skep-Refuse-Widening': '1' });
   if (body !== undefined) {
     headers.set('Content-Type', 'application/json');
@@ -143,6 +143,15 @@ export const get = async (path, parameters) => (await call('GET', path, paramete
 export const post = async (path, body, parameters) => JSON.parse((await (await call('POST', path, parameters, body)).text()) || '{}');
 
 /**
+ * @template {string} Path
+ * @param {Path} path
+ * @param {Api.Request<Path, 'put'>} body
+ * @param {Parameters} [parameters]
+ * @returns {Promise<Api.Response<'put', Path>>}
+ */
+export const put = async (path, body, parameters) => JSON.parse((await (await call('PUT', path, parameters, body)).text()) || '{}');
+
+/**
  * Applies a change to the newest spec of a service or node. The managers also write these objects, as during a rollback, so a conflict is retried.
  * @param {string} path of the object
  * @param {(spec: any) => void} change
@@ -179,19 +188,38 @@ export const login = async (step, request) => (await send('POST', `login/${step}
 export const logOut = () => login('logout', {}).then(showLogin);
 
 /**
+ * @param {Response} response
+ * @param {(bytes: Uint8Array, contentType: string) => void} onChunk
+ */
+async function readChunks(response, onChunk) {
+  const reader = /** @type {ReadableStream<Uint8Array>} */ (response.body).getReader();
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    onChunk(chunk.value, response.headers.get('Content-Type') ?? '');
+  }
+}
+
+/**
+ * @param {Response} response with one JSON object per line
+ * @param {(object: any) => void} onObject
+ */
+export function readJsonLines(response, onObject) {
+  const decoder = new TextDecoder();
+  let partial = '';
+  return readChunks(response, (bytes) => {
+    const lines = (partial + decoder.decode(bytes, { stream: true })).split('\n');
+    partial = lines.pop() ?? '';
+    lines.filter((line) => line.trim()).forEach((line) => onObject(JSON.parse(line)));
+  });
+}
+
+/**
  * Reads a streaming response until it ends or the signal aborts it.
  * @param {string} path
  * @param {Parameters} parameters
  * @param {AbortSignal} signal
  * @param {(bytes: Uint8Array, contentType: string) => void} onChunk
  */
-export async function streamBytes(path, parameters, signal, onChunk) {
-  const response = await call('GET', path, parameters, undefined, signal);
-  const reader = /** @type {ReadableStream<Uint8Array>} */ (response.body).getReader();
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    onChunk(chunk.value, response.headers.get('Content-Type') ?? '');
-  }
-}
+export const streamBytes = async (path, parameters, signal, onChunk) => readChunks(await call('GET', path, parameters, undefined, signal), onChunk);
 
 /**
  * Reads a stream with one JSON object per line.
@@ -201,15 +229,7 @@ export async function streamBytes(path, parameters, signal, onChunk) {
  * @param {AbortSignal} signal
  * @param {(object: Api.Response<'get', Path>) => void} onObject
  */
-export function streamJson(path, parameters, signal, onObject) {
-  const decoder = new TextDecoder();
-  let partial = '';
-  return streamBytes(path, parameters, signal, (bytes) => {
-    const lines = (partial + decoder.decode(bytes, { stream: true })).split('\n');
-    partial = lines.pop() ?? '';
-    lines.filter((line) => line.trim()).forEach((line) => onObject(JSON.parse(line)));
-  });
-}
+export const streamJson = async (path, parameters, signal, onObject) => readJsonLines(await call('GET', path, parameters, undefined, signal), onObject);
 
 /**
  * Starts an exec process. The WebSocket's messages are the bytes of its terminal.

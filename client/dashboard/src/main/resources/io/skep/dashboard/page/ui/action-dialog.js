@@ -1,4 +1,4 @@
-// The buttons of actions, and the dialog that previews an action and shows its command before it runs.
+// The buttons of actions, and the dialog that previews an action and then shows its progress.
 
 import { onWidening } from '../lib/api.js';
 import { h, inputValue, render } from '../lib/dom.js';
@@ -11,6 +11,8 @@ import { commandLine, notice } from './components.js';
 import { icon } from './icons.js';
 import { showToast } from './toasts.js';
 
+const PROGRESS_LINES_MAX = 500;
+
 /** @typedef {import('../lib/dom.js').Child} Child */
 /** @typedef {Record<string, string>} Values the fields' values, by name */
 
@@ -21,36 +23,57 @@ import { showToast } from './toasts.js';
  * @property {string} value the initial one
  * @property {Record<string, string | number>} [attributes] of an input
  * @property {() => {value: string, label: string}[]} [options] makes it a drop-down list
+ * @property {'textarea' | 'checkbox' | 'password'} [kind] these are not trimmed; a checkbox has the value 'true' or ''
+ * @property {string} [help]
+ * @property {(values: Values) => boolean} [when] whether it is shown
  */
 
 /**
  * @typedef {object} Action
  * @property {string} label
+ * @property {string} [confirmLabel] of the dialog's button; by default, the label
  * @property {string} subject the name of the object
  * @property {string} permission the docker command that the user must be allowed to run
  * @property {string | false} [unavailable] why nobody can take the action now
  * @property {boolean} [destructive]
+ * @property {() => boolean} [losesData] whether the previewed choice is destructive
  * @property {Field[]} [fields]
  * @property {() => void} [onOpen]
  * @property {(values: Values) => string | false} [validate] returns what is wrong with the input
- * @property {() => boolean} [isReady] whether the preview is complete
+ * @property {(values: Values) => boolean} [isReady] whether the preview is complete
  * @property {(values: Values) => Child} preview
- * @property {(values: Values) => string} command
- * @property {(values: Values) => Promise<string>} run returns the message of success
+ * @property {(values: Values) => string} [command]
+ * @property {(values: Values, report: (line: string) => void) => Promise<string>} run returns the message of success;
+ *     if it reports progress, the dialog stays open afterwards
  */
 
 /**
  * @param {Field} field
  * @param {Values} values
+ * @param {Values} typed the values before trimming
  */
-function fieldControl({ name, label, attributes, options }, values) {
+function fieldControl({ name, label, attributes, options, kind, help }, values, typed) {
   const oninput = (/** @type {Event} */ event) => {
-    values[name] = inputValue(event).trim();
+    const { checked } = /** @type {HTMLInputElement} */ (event.target);
+    typed[name] = kind === 'checkbox' ? String(checked || '') : inputValue(event);
+    values[name] = kind ? typed[name] : typed[name].trim();
     redraw();
   };
-  return h('label', { class: 'field' }, label, options
-    ? h('select', { oninput, onchange: oninput, value: values[name] }, options().map((option) => h('option', { key: option.value, value: option.value }, option.label)))
-    : h('input', { spellcheck: 'false', autocapitalize: 'off', ...attributes, oninput, value: values[name] }));
+  const helpId = help && `help-${name}`;
+  const common = { 'aria-describedby': helpId, ...attributes, oninput };
+  const value = typed[name]?.trim() === values[name] ? typed[name] : values[name];
+  const text = { spellcheck: 'false', autocapitalize: 'off', ...common, value };
+  let control;
+  if (options) {
+    control = h('select', { ...common, onchange: oninput, value }, options().map((option) => h('option', { key: option.value, value: option.value }, option.label)));
+  } else if (kind === 'checkbox') {
+    control = h('input', { ...common, type: kind, checked: Boolean(value) });
+  } else {
+    control = kind === 'textarea' ? h('textarea', { rows: 5, ...text }) : h('input', { type: kind, ...text });
+  }
+  return h('div', { key: name },
+    h('label', { class: kind === 'checkbox' ? 'check' : 'field' }, label, control),
+    help && h('p', { id: helpId, class: 'quiet help' }, help));
 }
 
 onWidening((warnings) => new Promise((resolve) => {
@@ -70,26 +93,47 @@ onWidening((warnings) => new Promise((resolve) => {
 }));
 
 /** @param {Action} action */
-function openDialog(action) {
+export function openAction(action) {
   const dialog = document.body.appendChild(document.createElement('dialog'));
   const title = `${action.label} ${action.subject}`;
   const values = Object.fromEntries((action.fields ?? []).map((field) => [field.name, field.value]));
+  /** @type {Values} */
+  const typed = {};
+  /** @type {{key: number, text: string}[]} */
+  let progress = [];
   let running = false;
+  let success = '';
   let failure = '';
-  const canRun = () => !running && !action.validate?.(values) && (action.isReady?.() ?? true);
+  const canRun = () => !running && !action.validate?.(values) && (action.isReady?.(values) ?? true);
+
+  /** @param {string} text */
+  function report(text) {
+    progress = [...progress.slice(1 - PROGRESS_LINES_MAX), { key: (progress.at(-1)?.key ?? 0) + 1, text }];
+    redraw();
+  }
 
   /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
+    if (success) {
+      dialog.close();
+      return;
+    }
     if (!canRun()) {
       return;
     }
     running = true;
+    progress = [];
     failure = '';
     redraw();
     try {
-      showToast('ok', await action.run(values));
-      dialog.close();
+      const message = await action.run(values, report);
+      if (dialog.open && progress.length > 0) {
+        success = message;
+      } else {
+        showToast('ok', message);
+        dialog.close();
+      }
     } catch (error) {
       failure = capitalize(errorMessage(error));
       if (!dialog.open) {
@@ -101,18 +145,34 @@ function openDialog(action) {
     invalidateQueries();
   }
 
-  function draw() {
+  function form() {
     const invalid = action.validate?.(values);
+    const command = !invalid && action.command?.(values);
+    return [
+      action.fields?.map((field) => (field.when?.(values) ?? true) && fieldControl(field, values, typed)),
+      h('div', { class: 'prose', 'aria-live': 'polite' }, invalid ? h('p', { class: 'error' }, invalid) : action.preview(values)),
+      command && commandLine(command),
+    ];
+  }
+
+  function draw() {
+    const destructive = !success && (action.destructive || action.losesData?.());
+    const label = success ? 'Close' : action.confirmLabel ?? action.label;
     render(dialog, [h('form', { method: 'dialog', novalidate: true, onsubmit: submit },
       h('h2', { id: 'dialog-title' }, title),
-      action.fields?.map((field) => fieldControl(field, values)),
-      h('div', { class: 'prose', 'aria-live': 'polite' }, invalid ? h('p', { class: 'error' }, invalid) : action.preview(values)),
-      !invalid && commandLine(action.command(values)),
+      (progress.length === 0 || failure) && form(),
+      progress.length > 0 && h('div', { class: 'output latest', role: 'log', 'aria-label': 'Progress', tabindex: 0 },
+        h('div', {}, progress.map(({ key, text }) => h('div', { key }, text)))),
+      success && h('div', { role: 'status' }, notice('ok', success)),
       failure && notice('critical', failure),
       h('div', { class: 'actions' },
-        h('button', { type: 'button', autofocus: !action.fields, onclick: () => dialog.close() }, running ? 'Continue in background' : 'Cancel'),
-        h('button', { class: action.destructive ? 'primary destructive' : 'primary', 'aria-disabled': String(!canRun()) },
-          running ? 'Working …' : action.label)))]);
+        !success && h('button', { type: 'button', autofocus: !action.fields?.length, onclick: () => dialog.close() }, running ? 'Continue in background' : 'Cancel'),
+        h('button', { class: destructive ? 'primary destructive' : 'primary', 'aria-disabled': String(!success && !canRun()) },
+          running ? 'Working …' : label)))]);
+    // The progress replaces the field in which Enter was pressed.
+    if (progress.length > 0 && document.activeElement === document.body) {
+      /** @type {HTMLElement} */ (dialog.querySelector('.primary')).focus();
+    }
   }
 
   const stopDrawing = onRedraw(draw);
@@ -152,7 +212,7 @@ const reasonAgainst = (action) => {
  * @param {(Action | false | undefined)[]} actions
  */
 export const actionButtons = (actions, style = 'small') => actions.map((action) => action &&
-  guardedButton(action.label, reasonAgainst(action), () => openDialog(action), action.destructive ? `${style} destructive` : style));
+  guardedButton(action.label, reasonAgainst(action), () => openAction(action), action.destructive ? `${style} destructive` : style));
 
 /**
  * Buttons for a page header, with the reasons for the disabled ones below.

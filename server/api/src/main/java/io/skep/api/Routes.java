@@ -1,5 +1,6 @@
 package io.skep.api;
 
+import io.skep.api.app.AppEndpoints;
 import io.skep.api.auth.AccessEndpoints;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.auth.AuthorizationFilter;
@@ -227,6 +228,7 @@ public final class Routes {
     private static void addFilesAndHistory(
             Router router, EngineInfo engine, SwarmNode node, Supplier<CallerPermissions> permissions) {
         new UsageHistoryEndpoints(new ClusterProvider(node), permissions).addTo(router);
+        new AppEndpoints(new ClusterProvider(node), permissions).addTo(router);
         new AvailabilityEndpoints(new ClusterProvider(node), engine.dataRoot(), permissions).addTo(router);
         new VolumeFileEndpoints(
                         node,

@@ -20,11 +20,12 @@ public record UsageHistoryReport(Instant start, long stepSeconds, List<Series> s
      *
      * @param kind {@code node} (the default), {@code service} or {@code route}
      * @param name selects one series; for a node, also its ID; for a route, its host and path
+     * @param stack selects the services or routes of one stack
      * @param range {@code 1h} to {@code 30d} (default: {@code 1d}). The step is the shortest of 1, 5, 30 and 120
      *     minutes that divides it into at most 360 parts
      * @param daily one step per day in UTC
      */
-    public record Query(String kind, String name, String range, boolean daily) {}
+    public record Query(String kind, String name, String stack, String range, boolean daily) {}
 
     /**
      * The usage of one node, service or route.

@@ -79,6 +79,7 @@ public final class RoutePermissions {
                 "GET /skep/usage",
                 "GET /skep/usage/history",
                 "GET /skep/availability",
+                "GET /skep/apps",
                 "GET /skep/acknowledgements",
                 "GET /skep/jobs",
                 "GET /skep/jobs/{id}",

@@ -68,7 +68,7 @@ public final class ImageUpdateEndpoints {
                         .toList());
     }
 
-    private static WatchedImage describe(WatchedService watched, UpdateOutlook outlook) {
+    public static WatchedImage describe(WatchedService watched, UpdateOutlook outlook) {
         ImageUpdatePolicy policy = watched.policy();
         return new WatchedImage(
                 watched.id(),

@@ -71,7 +71,7 @@ public final class AvailabilityRunner implements LeaderRunner<ClusterAccess> {
     }
 
     /** Returns whether a manager's state is current. Without a quorum, no failure would reach it. */
-    static boolean observes(ClusterAccess cluster) {
+    public static boolean observes(ClusterAccess cluster) {
         return !cluster.isCatchingUp() && QuorumStatus.of(cluster.members()).isAvailable();
     }
 

@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Turns an app's timeline into its entry in the report. */
-final class AvailabilitySummary {
+public final class AvailabilitySummary {
     private AvailabilitySummary() {}
 
     static AppAvailability of(
@@ -54,13 +54,13 @@ final class AvailabilitySummary {
                 sum.getUpSeconds(), sum.getDownSeconds(), sum.getPlannedSeconds(), sum.getUnobservedSeconds());
     }
 
-    private static AppAvailability.State state(AvailabilitySpan span) {
+    public static AppAvailability.State state(AvailabilitySpan span) {
         return span.getState() == State.UNRECOGNIZED
                 ? AppAvailability.State.UNKNOWN
                 : AppAvailability.State.valueOf(span.getState().name());
     }
 
-    private static @Nullable FindingCode code(AvailabilitySpan span) {
+    public static @Nullable FindingCode code(AvailabilitySpan span) {
         return span.getCode().isEmpty() ? null : JsonEnums.find(FindingCode.class, span.getCode());
     }
 

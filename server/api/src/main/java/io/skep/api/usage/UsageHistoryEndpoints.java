@@ -85,6 +85,7 @@ public final class UsageHistoryEndpoints {
             history.readInto(
                     grid,
                     subject -> subject.getKind().equals(kind)
+                            && (query.stack().isEmpty() || subject.getStack().equals(query.stack()))
                             && (name.isEmpty() || subject.getName().equals(name)));
             return new Reply.Buffered(
                     200, "application/x-protobuf", grid.toBlock().toByteString(), Map.of());
@@ -117,6 +118,7 @@ public final class UsageHistoryEndpoints {
                 .withQuery(new NodeUsageQuery(
                         kind,
                         ofNodes ? "" : name,
+                        query.stack(),
                         Long.toString(start),
                         Integer.toString(step),
                         Integer.toString(steps)))
@@ -136,7 +138,7 @@ public final class UsageHistoryEndpoints {
                 warnings.add((node == null ? "a node" : "node " + DisplayFormat.name(node)) + " " + problem);
             }
         }
-        return report(totals.toBlock(), warnings);
+        return report(totals.toBlock(), query.stack(), warnings);
     }
 
     private static int rangeSeconds(String text) {
@@ -164,12 +166,15 @@ public final class UsageHistoryEndpoints {
         return "";
     }
 
-    private static UsageHistoryReport report(UsageBlock block, List<String> problems) {
+    private static UsageHistoryReport report(UsageBlock block, String stack, List<String> problems) {
         Set<String> warnings = new TreeSet<>(problems);
         if (block.getTruncated()) {
             warnings.add("only " + UsageGrid.SUBJECTS_MAX + " series are included; select one by its name");
         }
         List<UsageSeries> sorted = block.getSeriesList().stream()
+                // Older nodes send the series of all stacks.
+                .filter(series ->
+                        stack.isEmpty() || series.getSubject().getStack().equals(stack))
                 .sorted(Comparator.comparing(series -> series.getSubject().getName()))
                 .toList();
         return new UsageHistoryReport(

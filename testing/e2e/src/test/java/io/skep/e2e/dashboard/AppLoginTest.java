@@ -130,6 +130,7 @@ class AppLoginTest {
 
     private static String inviteAnna(Browser owner) throws IOException {
         PageAudit audit = new PageAudit(owner);
+        owner.press("Settings");
         owner.press("Users");
         owner.press("Invite");
         owner.fill("Name", "anna");

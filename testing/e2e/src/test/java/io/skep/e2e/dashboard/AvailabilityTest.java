@@ -187,7 +187,7 @@ class AvailabilityTest {
             browser.press("Undo");
             browser.awaitText("Nothing is acknowledged");
 
-            List.of("Overview", "Availability").forEach(browser::press);
+            List.of("Apps", "Availability").forEach(browser::press);
             browser.awaitText("The last 30 days");
             browser.press("shop");
             browser.awaitText("shop_app failed");

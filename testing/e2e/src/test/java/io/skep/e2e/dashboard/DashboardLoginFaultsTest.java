@@ -91,7 +91,7 @@ class DashboardLoginFaultsTest {
         PasskeyLogin.submit(browser, "Create a passkey");
         browser.awaitText("as dashboard:ben (admin)", "photos.home");
         audit.check("hosted-overview");
-        browser.press("HTTPS");
+        browser.press("Network");
         browser.awaitText("photos.example.org", "LAN only", "private CA");
         assertThat(browser.text("tbody .error"))
                 .as("why the public name has no certificate")

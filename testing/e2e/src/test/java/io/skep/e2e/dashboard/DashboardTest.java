@@ -100,6 +100,7 @@ class DashboardTest {
     @Test
     @Order(1)
     void overviewShowsFindingsNodesAndTasks() {
+        browser.press("Cluster");
         browser.awaitTextIn(".findings", "lost", "shop_mail");
         browser.awaitTextIn(".node-cards", "shop_web.1", "shop_web.2", "sensor.1", "shop_mail.1 restarting");
         browser.awaitTextIn(".node-card:last-child .meters", "CPU", "Memory", "Disk");
@@ -122,6 +123,7 @@ class DashboardTest {
     @Test
     @Order(2)
     void serviceShowsSettingsAndExplainsFailures() {
+        browser.press("Cluster");
         browser.press("Services");
         browser.awaitText("shop_web", "8080→80");
         audit.check("services");
@@ -239,9 +241,13 @@ class DashboardTest {
     @Test
     @Order(5)
     void editsAndDeploysStacksAfterTheDiff() throws IOException {
-        browser.press("Stacks");
-        browser.awaitText("db, mail, web");
-        audit.check("stacks");
+        browser.press("Apps");
+        browser.awaitTextIn(
+                "[aria-label=Apps]",
+                "shop down 8080→80 anyone who can reach a node one copy none",
+                "sensor up",
+                "report job");
+        audit.check("apps-with-findings");
         browser.press("shop");
         browser.press("Edit");
         browser.press("Preview changes");
@@ -261,8 +267,8 @@ class DashboardTest {
         browser.awaitText("3 services · 2 of 3 tasks running");
         swarm.awaitRunning(manager, "shop_web", 1);
 
-        browser.press("Stacks");
-        browser.press("Deploy a stack");
+        browser.press("Apps");
+        browser.press("Deploy an app");
         browser.fill("Stack name", "blog");
         browser.fill("Compose file", "services:\n  app:\n    imag: bb:1\n");
         browser.press("Preview changes");
@@ -294,8 +300,8 @@ class DashboardTest {
                     environment: {VERSION: %s}
                     depends_on: {migrate: {condition: service_completed_successfully}}
                 """;
-        browser.press("Stacks");
-        browser.press("Deploy a stack");
+        browser.press("Apps");
+        browser.press("Deploy an app");
         browser.fill("Stack name", "wiki");
         deployFromEditor(compose.formatted("true", 1), "create service wiki_app");
         browser.awaitText("wiki_migrate");
@@ -331,7 +337,7 @@ class DashboardTest {
         post(
                 "/skep/backup",
                 "{'IntervalSeconds': 0, 'Repository': {'Location': '" + repository + "', 'Password': 'x'}}");
-        browser.press("Volumes");
+        browser.press("Storage");
         browser.awaitText("shop_data pinned current " + manager.name() + " shop_db", "never", "Backed up to");
         browser.awaitText("shop_db /data volume shop_data unprotected");
         browser.press("Back up");
@@ -362,6 +368,7 @@ class DashboardTest {
     @Test
     @Order(7)
     void drainPreviewNamesWhatCannotMove() {
+        browser.press("Cluster");
         browser.press("Nodes");
         browser.awaitText(worker.address());
         audit.check("nodes");
@@ -379,6 +386,7 @@ class DashboardTest {
     @Test
     @Order(8)
     void runsJobAndListsImagesResourcesAndEvents() {
+        browser.press("Cluster");
         browser.press("Jobs");
         browser.awaitText("0 3 1 1 *");
         browser.press("Run");
@@ -393,6 +401,7 @@ class DashboardTest {
 
         docker("tag", "bb:1", "localhost:5000/shop/web:1");
         docker("push", "localhost:5000/shop/web:1");
+        browser.press("Storage");
         browser.press("Registry");
         browser.awaitText("shop/web:1", "1 of 1");
         audit.check("registry");
@@ -404,6 +413,7 @@ class DashboardTest {
         browser.awaitText("shop_default overlay", "shop_key shop_web");
         audit.check("resources");
 
+        browser.press("Cluster");
         browser.press("Events");
         browser.awaitText(
                 "Service shop_web scaled from 2 to 3", "Node " + worker.name() + " availability changed to drain");
@@ -422,16 +432,16 @@ class DashboardTest {
     @Order(9)
     void reportsFailedBackup() throws IOException {
         Files.delete(lab.state().resolve("repository/config"));
-        browser.press("Volumes");
+        browser.press("Storage");
         browser.awaitText("shop_data pinned current " + manager.name());
         browser.press("shop_data");
         browser.press("Back up");
         browser.press("Back up");
         browser.awaitTextIn("dialog [role=alert]", "there is no restic repository");
         browser.type(Browser.ESCAPE);
-        browser.press("Overview");
+        browser.press("Apps");
         browser.awaitTextIn(".findings", "backup of volume shop_data failed");
-        browser.press("Volumes");
+        browser.press("Storage");
         browser.awaitText("shop_data pinned no recent backup");
     }
 
@@ -450,20 +460,24 @@ class DashboardTest {
                         "notes",
                         "file://" + lab.state().resolve("missing.git"))
                 .expect();
-        browser.press("Updates");
+        browser.press("Settings");
         browser.awaitTextIn("[aria-label='Image updates']", "1.0.1", "available");
+        browser.press("Apps");
+        browser.awaitTextIn("[aria-label=Apps]", "1.0.0 → 1.0.1", "notes not deployed");
+        browser.press("Settings");
         browser.press("Update");
         confirm("Update");
-        browser.awaitText("service wiki", "succeeded", "unreachable");
+        browser.awaitText("service wiki", "image 1.0.0 → 1.0.1", "succeeded", "unreachable");
         audit.check("updates");
         browser.press("notes");
-        browser.awaitText("No services yet", "missing.git");
+        browser.awaitText("No services", "missing.git");
         browser.press("Sync");
         confirm("Sync");
         audit.check("followed-stack");
 
         manager.skep("notify", "add", "phone", "ntfy", "http://localhost:1/home")
                 .expect();
+        browser.press("Settings");
         browser.press("Notifications");
         browser.awaitText("phone ntfy");
         audit.check("notifications");
@@ -481,6 +495,7 @@ class DashboardTest {
         browser.open(Objects.requireNonNull(
                 startDashboard("unix://" + socket).inputReader().readLine()));
         browser.awaitText("(viewer)");
+        browser.press("Cluster");
         browser.press("Services");
         browser.press("shop_web");
         browser.awaitText("you have read-only access to service shop_web", "hidden from your role");
@@ -488,7 +503,7 @@ class DashboardTest {
         assertThat(browser.text(".page-header button[aria-disabled=false]")).isEmpty();
         audit.check("viewer");
 
-        browser.press("Volumes");
+        browser.press("Storage");
         browser.awaitText("it requires the admin role");
 
         servers.getLast().destroy();

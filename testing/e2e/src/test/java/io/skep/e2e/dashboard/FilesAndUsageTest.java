@@ -248,7 +248,7 @@ class FilesAndUsageTest {
             PageAudit audit = new PageAudit(browser);
             browser.saveDownloadsIn(downloads);
             browser.open(Objects.requireNonNull(server.inputReader().readLine()));
-            List.of("Volumes", DATA, "Files", "many/").forEach(browser::press);
+            List.of("Storage", DATA, "Files", "many/").forEach(browser::press);
             browser.awaitText("Page 1");
             browser.run("document.querySelector('.more button').click()");
             browser.awaitText("Page 2");
@@ -274,7 +274,7 @@ class FilesAndUsageTest {
             browser.press("Restore");
             browser.awaitText("The former version is in volume shop_data.replaced-");
 
-            List.of("Services", "Usage history").forEach(browser::press);
+            List.of("Cluster", "Services", "Usage history").forEach(browser::press);
             browser.awaitText("shop_app removed");
             browser.press("shop_app");
             browser.awaitTextIn(".charts", "CPU", "Memory", "Disk", "peak");
@@ -286,7 +286,7 @@ class FilesAndUsageTest {
                     LabSwarm.SOON,
                     () -> !List.of("", month).contains(browser.text(".axis")),
                     () -> browser.text("body"));
-            List.of("Nodes", worker.name()).forEach(browser::press);
+            List.of("Cluster", "Nodes", worker.name()).forEach(browser::press);
             browser.awaitTextIn(".charts", "Disk", "peak");
             audit.check("node-history");
             assertThat(audit.takeProblems()).isEmpty();

@@ -78,7 +78,7 @@ class HttpsViewTest {
                     "host=\"closed.example.test\"} 1.0",
                     "skep_proxy_certificate_expiry_timestamp_seconds{host=\"skep.home\"}");
             PasskeyLogin.accept(browser, invitation.lines().findFirst().orElseThrow(), "dashboard:anna");
-            browser.press("HTTPS");
+            browser.press("Network");
             browser.awaitText("port 80 unreachable", "Server errors (5xx)");
             audit.check("https");
 

@@ -79,6 +79,7 @@ class StoppedServiceTest {
 
     private static void startAndStop(Browser browser) throws IOException {
         browser.awaitText("stopped");
+        browser.press("Cluster");
         browser.press("web");
         confirm(browser, "Start", "skep start web");
         browser.awaitTextIn(".page-header", "running");

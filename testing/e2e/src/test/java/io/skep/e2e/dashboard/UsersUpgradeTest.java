@@ -103,6 +103,7 @@ class UsersUpgradeTest {
     private void giveBenOneRole(Browser owner) throws IOException {
         owner.open(PasskeyLogin.ORIGIN);
         PageAudit audit = new PageAudit(owner);
+        owner.press("Settings");
         owner.press("Users");
         owner.awaitText("operator of blog and");
         owner.press("Change role");

@@ -91,7 +91,8 @@ class WideningAccessTest {
         lab.add(PasskeyLogin.BROWSER_HOST);
         cluster.awaitResponse(manager.address(), PasskeyLogin.ORIGIN + "/login.html", "<title>Log in");
         try (Browser browser = PasskeyLogin.browser(cluster, manager.address())) {
-            PasskeyLogin.accept(browser, PasskeyLogin.invite(manager, "ben", "--role=admin"), "Services");
+            PasskeyLogin.accept(browser, PasskeyLogin.invite(manager, "ben", "--role=admin"), "as dashboard:ben");
+            browser.press("Cluster");
             browser.press("Services");
             browser.press("wiki_web");
             browser.press("Roll back");

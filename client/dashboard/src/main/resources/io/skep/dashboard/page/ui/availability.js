@@ -1,14 +1,15 @@
 // The availability of apps in the last 30 days, and their outages.
 
 import { h } from '../lib/dom.js';
-import { formatDateTime, formatDuration, formatNumber } from '../lib/format.js';
+import { formatDateTime, formatDuration, formatNumber, plural } from '../lib/format.js';
 import { poll } from '../lib/query.js';
-import { badge, card, link, quiet } from './components.js';
+import { badge, card, link, quiet, whenLoaded } from './components.js';
 import { table } from './table.js';
 
 /** @typedef {Api.Item<Api.Get<'availability'>['Apps']>} App */
 
 const MAX_AGE_MILLIS = 10_000;
+const PERIODS_SHOWN = 5;
 
 /** @type {Partial<Record<App['State'], import('../state/model.js').Tone>>} */
 const TONES = { up: 'ok', degraded: 'warning', mixed: 'warning', down: 'critical', planned: 'busy' };
@@ -17,7 +18,10 @@ const TONES = { up: 'ok', degraded: 'warning', mixed: 'warning', down: 'critical
 export const availability = (name) => poll('skep/availability', { name }, MAX_AGE_MILLIS);
 
 /** @param {App['State']} state */
-const stateBadge = (state) => badge({ label: state, tone: TONES[state] ?? 'neutral' });
+export const availabilityStatus = (state) => ({ label: state, tone: TONES[state] ?? 'neutral' });
+
+/** @param {App['State']} state */
+const stateBadge = (state) => badge(availabilityStatus(state));
 
 /** @param {number} seconds */
 const length = (seconds) => (seconds ? formatDuration(1000 * seconds) : '–');
@@ -49,16 +53,35 @@ export const availabilityTable = (apps) => table({
   ],
 });
 
-/** @param {App} app */
-export const periodsCard = ({ Kind, Name, Start, Periods = [] }) => card(`Interruptions of ${Kind} ${Name}`, table({
+/**
+ * @param {App} app
+ * @param {number} [pageSize]
+ */
+const periodsTable = ({ Kind, Start, Periods = [] }, pageSize) => table({
   label: `Interruptions of the ${Kind}`,
   rows: Periods,
   key: (period) => period.Start,
-  whenEmpty: `None since ${formatDateTime(Start)}.`,
+  pageSize,
+  whenEmpty: `No interruption since ${formatDateTime(Start)}.`,
   columns: [
     { title: 'Start', style: 'nowrap', cell: (period) => formatDateTime(period.Start) },
     { title: 'Duration', style: 'number', cell: (period) => formatDuration(Date.parse(period.End) - Date.parse(period.Start)) },
     { title: 'State', cell: (period) => stateBadge(period.State) },
     { title: 'Cause', cell: (period) => period.Cause },
   ],
-}));
+});
+
+/** @param {App} app */
+export const periodsCard = (app) => card(`Interruptions of ${app.Kind} ${app.Name}`, periodsTable(app));
+
+/**
+ * The last 30 days of one app, with its latest interruptions.
+ * @param {string} kind
+ * @param {string} name
+ */
+export const availabilityCard = (kind, name) => card('Availability', whenLoaded(availability(name), ({ Apps }) =>
+  Apps.filter((app) => app.Kind === kind && app.Name === name).map((app) => [
+    h('div', { class: 'body actions' },
+      dayBars(app), typeof app.Percent === 'number' && h('b', {}, `${app.Percent.toFixed(2)}%`), quiet(`${plural(app.Outages, 'outage')} in 30 days`)),
+    periodsTable(app, PERIODS_SHOWN),
+  ])));

@@ -98,7 +98,7 @@ export function serviceTable(services, { whenEmpty, brief = false, showStack = f
     key: (service) => service.ID,
     serviceId: (service) => service.ID,
     pageSize: brief ? 12 : 100,
-    whenEmpty: whenEmpty ?? ['No services yet. ', link('Deploy a stack', 'deploy'), ', or run ', code('skep stack deploy'), '.'],
+    whenEmpty: whenEmpty ?? ['No services yet. ', link('Deploy an app', 'deploy'), ', or run ', code('skep stack deploy'), '.'],
     columns: [
       {
         title: 'Service',

@@ -2,32 +2,16 @@
 
 import { isHosted, logOut } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { errorMessage, formatNumber, plural } from '../lib/format.js';
+import { errorMessage, plural } from '../lib/format.js';
 import { routeTo } from '../lib/route.js';
 import { cluster } from '../state/cluster.js';
 import { clusterStatus, severityTone } from '../state/findings.js';
-import { isJob, servicesByStack } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
 import { badge } from './components.js';
 import { icon } from './icons.js';
 import { showToast } from './toasts.js';
 
-/** @type {{name: import('./icons.js').IconName, label: string, count?: () => number}[]} */
-const SECTIONS = [
-  { name: 'overview', label: 'Overview' },
-  { name: 'nodes', label: 'Nodes', count: () => cluster.nodes.size },
-  { name: 'services', label: 'Services', count: () => cluster.services.size },
-  { name: 'stacks', label: 'Stacks', count: () => servicesByStack().size },
-  { name: 'jobs', label: 'Jobs', count: () => [...cluster.services.values()].filter(isJob).length },
-  { name: 'volumes', label: 'Volumes' },
-  { name: 'https', label: 'HTTPS' },
-  { name: 'registry', label: 'Registry' },
-  { name: 'resources', label: 'Resources' },
-  { name: 'updates', label: 'Updates' },
-  { name: 'notifications', label: 'Notifications' },
-  { name: 'users', label: 'Users' },
-  { name: 'events', label: 'Events' },
-];
+/** @typedef {import('../sections.js').Section} Section */
 
 /** @returns {import('../state/model.js').Status | null} */
 function health() {
@@ -43,8 +27,22 @@ function health() {
 
 const endSession = () => logOut().catch((error) => showToast('critical', `Failed to log out: ${errorMessage(error)}`));
 
-/** @param {string} current the name of the section that is shown */
-export function sidebar(current) {
+/**
+ * Links to the lists of a section. The page of one object has a link back instead.
+ * @param {Section} section
+ * @param {string} current the name of the view that is shown
+ */
+export function sectionTabs(section, current) {
+  const lists = section.views.filter(({ label }) => label);
+  return lists.some(({ name }) => name === current) && h('nav', { class: 'tabs', 'aria-label': section.label },
+    lists.map(({ name, label }) => h('a', { href: routeTo(name), 'aria-current': name === current && 'page' }, label)));
+}
+
+/**
+ * @param {Section[]} sections
+ * @param {Section} current
+ */
+export function sidebar(sections, current) {
   const status = health();
   const manager = clusterStatus().data?.Node;
   const user = cluster.loaded ? currentUser().data : undefined;
@@ -52,11 +50,8 @@ export function sidebar(current) {
     h('div', { class: 'brand' },
       h('a', { href: routeTo(), class: 'logo' }, h('img', { src: 'icon.svg', alt: '', width: 26, height: 26 }), 'Skep'),
       status && h('a', { href: routeTo() }, badge(status))),
-    h('nav', { 'aria-label': 'Sections' }, SECTIONS.map(({ name, label, count }) => {
-      const total = count?.();
-      return h('a', { href: name === 'overview' ? routeTo() : routeTo(name), 'aria-current': name === current ? 'page' : undefined },
-        icon(name), h('span', {}, label), total ? h('span', { class: 'count' }, formatNumber(total)) : null);
-    })),
+    h('nav', { 'aria-label': 'Sections' }, sections.map((section) =>
+      h('a', { href: routeTo(section.views[0].name), 'aria-current': section === current && 'true' }, icon(section.icon), h('span', {}, section.label)))),
     h('div', { class: 'session' },
       manager && h('p', {}, 'Connected to ', h('b', {}, manager)),
       user && h('p', {}, user.Name ? `as ${user.Name} (${user.Role})` : `as ${user.Role}`)),

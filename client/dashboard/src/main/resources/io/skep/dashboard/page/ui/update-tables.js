@@ -2,14 +2,15 @@
 
 import { h } from '../lib/dom.js';
 import { capitalize } from '../lib/format.js';
-import { badge, code, link, properties, relativeTime } from './components.js';
+import { badge, code, link, properties, quiet, relativeTime } from './components.js';
 import { table } from './table.js';
 
 /** @type {[import('../state/model.js').Tone, string[]][]} */
 const TONES = [
   ['ok', ['current', 'succeeded', 'deployed']],
   ['warning', ['unsuitable', 'skipped', 'rolled_back', 'aborted', 'cancelled', 'unreachable', 'suspended', 'paused', 'waiting']],
-  ['critical', ['error', 'failed', 'abandoned']],
+  ['critical', ['error', 'failed', 'abandoned', 'not_healthy']],
+  ['neutral', ['applied', 'superseded']],
 ];
 
 /**
@@ -19,32 +20,63 @@ const TONES = [
  */
 export const outcome = (state, cause) => [
   badge({ label: state.replace('_', ' '), tone: TONES.find(([, states]) => states.includes(state))?.[0] ?? 'busy' }),
-  cause && h('small', {}, capitalize(cause)),
+  cause && h('div', {}, h('small', {}, capitalize(cause))),
 ];
 
 /** @param {string} commit */
 export const shortCommit = (commit) => commit && h('code', { title: commit }, commit.slice(0, 7));
 
+/**
+ * Shortens "wiki:1.2@0a1b -> wiki:1.3@2c3d" to "1.2 → 1.3". The digests stay if they are the only difference.
+ * @param {string} change
+ */
+const abbreviate = (change) => change
+  .replace(/ (\S+):([\w.-]+)(@\w+)? -> \1:([\w.-]+)(@\w+)?(?=,|$)/, (_match, _repository, from, fromDigest, to, toDigest) =>
+    (from === to ? ` ${from}${fromDigest ?? ''} -> ${to}${toDigest ?? ''}` : ` ${from} -> ${to}`))
+  .replaceAll(' -> ', ' → ');
+
 /** @param {Api.StackUpdate} update */
-const target = ({ Origin, Undoes, ReturnsTo }) =>
-  Origin || (ReturnsTo ? `deployment ${ReturnsTo}` : Undoes ? 'the previous version' : 'a Compose file');
+export const deploymentChanges = ({ Undoes, ReturnsTo, ProtectsData, Services, Changes = [], ExposureChanges = [] }) => [
+  Undoes && h('div', {}, 'Rollback', ReturnsTo !== undefined && ` to deployment ${ReturnsTo}`, ProtectsData && ', with data'),
+  Changes.length > 0 ? Changes.map((change) => h('div', { title: change }, abbreviate(change))) : Services.join(', '),
+  ExposureChanges.map((change) => h('div', {}, h('small', {}, abbreviate(change)))),
+];
+
+/** @param {Api.StackUpdate} update */
+export const deploymentAuthor = ({ User, Origin }) => [User || Origin || 'local socket', User && Origin && h('div', {}, h('small', {}, Origin))];
+
+/**
+ * Skep does not judge the health of a direct change, so that has not "succeeded".
+ * @param {Api.StackUpdate} update
+ */
+export function deploymentResult({ Phase, Finished, Direct, Status, Error, RestartError }) {
+  if (!Finished) {
+    return outcome(Phase, Status);
+  }
+  return Phase === 'succeeded' && RestartError ? outcome('not_healthy', RestartError) : outcome(Direct ? 'applied' : Phase, Error);
+}
 
 /**
  * @param {Api.StackUpdate[]} updates
- * @param {{showStack?: boolean}} [options]
+ * @param {object} [options]
+ * @param {boolean} [options.showStack]
+ * @param {number} [options.current] the number of the deployment whose specs the stack has
+ * @param {(update: Api.StackUpdate) => import('../lib/dom.js').Child} [options.buttons]
  */
-export const updateHistory = (updates, { showStack = false } = {}) => table({
+export const updateHistory = (updates, { showStack = false, current, buttons } = {}) => table({
   label: showStack ? 'Safe updates' : 'Deployments',
   rows: updates,
   key: (update) => update.ID,
   pageSize: 20,
-  whenEmpty: ['No safe updates yet. Automatic updates and ', code('skep stack deploy --safe'), ' appear here.'],
+  whenEmpty: showStack ? ['No safe updates yet. Automatic updates and ', code('skep stack deploy --safe'), ' appear here.'] : 'No deployment is recorded yet.',
   columns: [
-    showStack && { title: 'Stack', cell: ({ Stack }) => (Stack.startsWith('service:') ? Stack.replace(':', ' ') : link(Stack, 'stack', Stack)) },
-    { title: 'Number', style: 'number', cell: (update) => update.Number },
-    { title: 'Update to', cell: (update) => [target(update), h('small', {}, [...update.Changes ?? [], ...update.ExposureChanges ?? []].join('; '))] },
-    { title: 'Result', cell: (update) => outcome(update.Phase, update.Finished ? update.Error : update.Status) },
+    showStack && { title: 'App', cell: ({ Stack }) => link(Stack.replace(':', ' '), 'app', Stack, 'history') },
+    { title: 'Deployment', cell: (update) => [update.Number, update.Number === current && quiet(' (current)')] },
+    { title: 'Changes', cell: deploymentChanges },
+    { title: 'By', cell: deploymentAuthor },
+    { title: 'Result', cell: deploymentResult },
     { title: 'Started', style: 'number', cell: (update) => relativeTime(update.StartedAt) },
+    buttons !== undefined && { title: 'Actions', style: 'buttons', cell: buttons },
   ],
 });
 

@@ -8,7 +8,7 @@ export default function availabilityPage({ id: name }) {
   return [
     pageHeader({
       title: name || 'Availability',
-      parent: name ? ['Availability', 'availability'] : ['Overview'],
+      parent: name ? ['Availability', 'availability'] : ['All apps'],
       subtitle: 'The last 30 days. The percentage leaves out planned and unobserved time.',
     }),
     whenLoaded(availability(name || undefined), ({ Apps, Warnings }) => [

@@ -29,7 +29,7 @@ const acknowledgementTable = (rows) => table({
 
 export default function findingsPage() {
   return [
-    pageHeader({ title: 'Findings', parent: ['Overview'] }),
+    pageHeader({ title: 'Findings', parent: ['All apps'] }),
     whenLoaded(clusterStatus(), ({ Findings, Notices = [], Acknowledged = [] }) => [
       Findings.length > 0 && card('Needs attention', findingsList(Findings, buttons)),
       Notices.length > 0 && card('Notices', findingsList(Notices, buttons)),

@@ -18,7 +18,7 @@ export default function logsPage({ id: name }) {
   return [
     pageHeader({
       title: name ? `Logs of ${name}` : 'Logs',
-      parent: stacks.has(name) ? [name, 'stack', name] : ['All stacks', 'stacks'],
+      parent: stacks.has(name) ? [name, 'app', name] : ['All apps'],
       actions: h('form', { class: 'actions', onsubmit },
         h('input', { type: 'text', name: 'name', placeholder: 'Stack or service', 'aria-label': 'Stack or service' }),
         h('button', { type: 'submit' }, 'Show')),

@@ -4,6 +4,7 @@ import { addName, routeActions } from '../actions/proxy-actions.js';
 import { serviceActions } from '../actions/service-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize, compareText, plural } from '../lib/format.js';
+import { appKeyOf } from '../state/apps.js';
 import { cluster } from '../state/cluster.js';
 import { findingsAbout, observedStatus } from '../state/findings.js';
 import { isCurrent, isJob, newestFirst, nodeName, replicaCounts, serviceStatus, stackOf, tasksOfService, updateProgress } from '../state/model.js';
@@ -65,7 +66,7 @@ export default function servicePage(route) {
   const stack = stackOf(service);
   const subtitle = joined([
     isJob(service) ? link('Runs of this job', 'job', service.ID) : `${running} of ${plural(desired, 'task')} running`,
-    stack && ['stack ', link(stack, 'stack', stack)],
+    ['app ', link(stack || service.Spec.Name, 'app', appKeyOf(service))],
     !isJob(service) && link('Availability', 'availability', stack || service.Spec.Name),
   ], ' · ');
   return [

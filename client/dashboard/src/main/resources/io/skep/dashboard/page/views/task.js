@@ -4,12 +4,11 @@ import { h } from '../lib/dom.js';
 import { shortImage } from '../lib/format.js';
 import { cluster } from '../state/cluster.js';
 import { nodeName, predecessors, serviceName, taskName, taskStatus } from '../state/model.js';
-import { denialReason } from '../state/permissions.js';
-import { TerminalView } from '../terminal.js';
-import { card, code, columns, empty, link, notFound, notice, pageHeader, properties, relativeTime, tabs } from '../ui/components.js';
+import { card, code, columns, empty, link, notFound, pageHeader, properties, relativeTime, tabs } from '../ui/components.js';
 import { diagnosis } from '../ui/diagnosis.js';
 import { logViewer } from '../ui/log-viewer.js';
 import { taskTable } from '../ui/task-table.js';
+import { taskTerminal } from '../ui/task-terminal.js';
 import { usageCard } from '../ui/usage-charts.js';
 
 /** @typedef {import('../state/cluster.js').Task} Task */
@@ -37,31 +36,6 @@ function details(task) {
   ];
 }
 
-/** The task whose terminal is on screen. It stays there when the task ends, so that its output can be read. */
-let openTerminalTaskId = '';
-
-/** @param {Task} task */
-function terminal(task) {
-  if (openTerminalTaskId !== task.id) {
-    const denial = task.state === 'running' ? denialReason(`container exec ${task.containerId}`) : 'A shell needs a running task.';
-    if (denial !== '') {
-      return denial && notice('warning', denial);
-    }
-  }
-  return h('div', {
-    key: 'terminal',
-    class: 'terminal fill',
-    mount: (/** @type {HTMLElement} */ element) => {
-      const view = new TerminalView(element, { container: task.containerId });
-      openTerminalTaskId = task.id;
-      return () => {
-        openTerminalTaskId = '';
-        view.leave();
-      };
-    },
-  });
-}
-
 /** @param {Task} task */
 const logs = (task) => (task.containerId ? logViewer('task', task.id) : card('', empty('This task has no container, and so no logs.')));
 
@@ -74,6 +48,6 @@ export default function taskPage(route) {
   return [
     pageHeader({ title: taskName(task), parent: [serviceName(task.serviceId), 'service', task.serviceId], status: taskStatus(task) }),
     tabs(route, { '': 'Details', logs: 'Logs', terminal: 'Terminal' }),
-    (route.tab === 'logs' ? logs : route.tab === 'terminal' ? terminal : details)(task),
+    (route.tab === 'logs' ? logs : route.tab === 'terminal' ? taskTerminal : details)(task),
   ];
 }

@@ -1,0 +1,77 @@
+package io.skep.apitypes.app;
+
+import io.skep.apitypes.balance.AppVerdict;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.update.WatchedImage;
+import io.skep.apitypes.usage.AppAvailability;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stack, or a service that belongs to none.
+ *
+ * @param name its name
+ * @param stack whether it is a stack
+ * @param services the names of its services; none for a stack from git that is not deployed yet
+ * @param volumes the names of the volumes that they mount
+ * @param health whether it answers; absent if it has no service other than jobs
+ * @param links the URLs of its HTTPS names, without wildcards and redirects to other sites
+ * @param audience who gets through any of its names, ports and networks, in words; empty if it has none
+ * @param survival what the loss of a node would do to it; absent without services
+ * @param survivalText that verdict in a few words, as in {@code skep stack ls}
+ * @param backup the state of its backups
+ * @param images its services that have an update policy, with their newer images
+ */
+public record AppSummary(
+        String name,
+        boolean stack,
+        List<String> services,
+        List<String> volumes,
+        @Nullable Health health,
+        List<String> links,
+        String audience,
+        @Nullable AppVerdict survival,
+        String survivalText,
+        Backup backup,
+        List<WatchedImage> images) {
+    /**
+     * Whether an app answers now.
+     *
+     * @param state as in {@code skep status history}
+     * @param code the code of the cause, if there is one
+     * @param cause why it is not up
+     */
+    public record Health(
+            AppAvailability.State state, @Nullable FindingCode code, String cause) {}
+
+    /**
+     * The backups of an app's data.
+     *
+     * @param state the first of the states that applies
+     * @param time the oldest of its volumes' last backups; absent if none has one
+     */
+    public record Backup(BackupState state, @Nullable Instant time) {}
+
+    /** How well backups protect an app. */
+    public enum BackupState {
+        /** The last backup of a volume has failed. */
+        FAILED,
+        /** The backup of a volume has missed its schedule. */
+        OVERDUE,
+        /** The last backup of a volume may be useless, for example because it is empty. */
+        SUSPECT,
+        /** Some of its data has a backup, and some has none. */
+        PARTIAL,
+        /** None of its data has a backup. */
+        NONE,
+        /** All data that needs a backup by Skep has one. */
+        COMPLETE,
+        /** Labels say that another tool backs up its data. */
+        ELSEWHERE,
+        /** It has no data yet, or only disposable data. */
+        NOT_NEEDED,
+        /** A value of a newer release. */
+        UNKNOWN
+    }
+}

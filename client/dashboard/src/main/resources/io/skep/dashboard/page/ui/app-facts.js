@@ -1,0 +1,107 @@
+// Shows the verdicts of /skep/apps, for the list of apps and for an app's page.
+
+import { h } from '../lib/dom.js';
+import { appSummaries } from '../state/apps.js';
+import { stackStatus } from '../state/model.js';
+import { availabilityStatus } from './availability.js';
+import { badge, quiet, relativeTime } from './components.js';
+import { icon } from './icons.js';
+import { portLinks } from './service-table.js';
+
+/** @typedef {import('../state/apps.js').App} App */
+/** @typedef {import('../state/apps.js').AppSummary} AppSummary */
+/** @typedef {import('../state/model.js').Status} Status */
+
+/** @type {Partial<Record<Api.Finding['Code'], Status>>} */
+const PLANNED = {
+  service_stopped: { label: 'stopped', tone: 'neutral' },
+  task_starting: { label: 'starting', tone: 'busy' },
+  deployment_in_progress: { label: 'deploying', tone: 'busy' },
+};
+
+/** @type {Partial<Record<NonNullable<AppSummary['Survival']>['Verdict'], Status['tone']>>} */
+const SURVIVAL_TONES = { survives: 'ok', 'survives-with-loss': 'ok', unconfirmed: 'warning', waits: 'warning', 'one-copy': 'warning' };
+
+/** @type {Partial<Record<AppSummary['Backup']['State'], Status>>} */
+const BACKUP_PROBLEMS = {
+  failed: { label: 'failed', tone: 'critical' },
+  overdue: { label: 'overdue', tone: 'warning' },
+  suspect: { label: 'suspect', tone: 'warning' },
+  partial: { label: 'incomplete', tone: 'warning' },
+  none: { label: 'none', tone: 'warning' },
+};
+
+/**
+ * Without the manager's verdict, this is only the state of the tasks.
+ * @param {App} app
+ * @returns {Status}
+ */
+export function appStatus({ services, summary }) {
+  if (services.length === 0) {
+    return { label: 'not deployed', tone: 'neutral' };
+  }
+  if (summary?.Health) {
+    const { State, Code = 'unknown' } = summary.Health;
+    return (State === 'planned' && PLANNED[Code]) || availabilityStatus(State);
+  }
+  const { data, error } = appSummaries();
+  return data || error ? stackStatus(services) : { label: 'checking', tone: 'neutral' };
+}
+
+/**
+ * Links to an app's HTTPS names or, if it has none, to its published ports.
+ * @param {App} app
+ */
+export const appLinks = ({ services, summary }) => (summary?.Links.length
+  ? summary.Links.map((href) => h('a', { class: 'port name', href, target: '_blank', rel: 'noreferrer' }, href.replace('https://', ''), icon('external')))
+  : services.flatMap(portLinks));
+
+/** @param {App} app */
+export const appAudience = ({ summary }) => summary && (summary.Audience || quiet('not published'));
+
+/**
+ * A table on a phone leaves out the heading of a cell that is a bare badge, and these are unclear without it.
+ * @param {Status} status
+ */
+const labelledBadge = (status) => h('span', {}, badge(status));
+
+/** @param {App} app */
+export function appSurvival({ summary }) {
+  const tone = summary?.Survival && SURVIVAL_TONES[summary.Survival.Verdict];
+  return summary?.Survival && (tone ? labelledBadge({ label: summary.SurvivalText, tone }) : quiet(summary.SurvivalText));
+}
+
+/** @param {App} app */
+export function appBackup({ summary }) {
+  if (!summary?.Services.length) {
+    return null;
+  }
+  const { State, Time } = summary.Backup;
+  const problem = BACKUP_PROBLEMS[State];
+  return problem ? [labelledBadge(problem), ' ', relativeTime(Time)] : relativeTime(Time) ?? quiet(State.replace('_', ' '));
+}
+
+/** @param {string} image */
+const tagOf = (image) => /:([^:/]+)$/.exec(image.split('@')[0])?.[1] ?? 'latest';
+
+/** @param {Api.WatchedService} service */
+function newerVersion({ Image, Available, NewerRelease, State }) {
+  if (Available) {
+    const change = tagOf(Available) === tagOf(Image) ? `new build of ${tagOf(Image)}` : `${tagOf(Image)} → ${tagOf(Available)}`;
+    return [change, (State === 'skipped' || State === 'unsuitable') && quiet(` (${State})`)];
+  }
+  if (NewerRelease) {
+    return [`${tagOf(Image)} → ${NewerRelease}`, quiet(' (outside the policy)')];
+  }
+  return State !== 'current' && quiet(State === 'error' ? 'check failed' : State);
+}
+
+/** @param {App} app */
+export function appVersions({ name, services, summary }) {
+  if (!summary?.Services.length) {
+    return null;
+  }
+  const lines = summary.Images.filter(newerVersion)
+    .map((image) => h('div', {}, services.length > 1 && `${image.Name.replace(`${name}_`, '')}: `, newerVersion(image)));
+  return lines.length > 0 ? lines : quiet(summary.Images.length > 0 ? 'none' : 'not checked');
+}

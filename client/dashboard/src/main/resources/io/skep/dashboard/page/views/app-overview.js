@@ -1,0 +1,49 @@
+// The first tab of an app: its problems, its verdicts, its services and its availability.
+
+import { h } from '../lib/dom.js';
+import { capitalize } from '../lib/format.js';
+import { appHistory, findingsOfApp } from '../state/apps.js';
+import { clusterStatus } from '../state/findings.js';
+import { appAudience, appBackup, appLinks, appSurvival, appVersions } from '../ui/app-facts.js';
+import { availabilityCard } from '../ui/availability.js';
+import { card, code, notice, properties, quiet, relativeTime } from '../ui/components.js';
+import { findingsList } from '../ui/findings-list.js';
+import { serviceTable } from '../ui/service-table.js';
+import { deploymentAuthor, deploymentChanges, deploymentResult } from '../ui/update-tables.js';
+
+/** @typedef {import('../state/apps.js').App} App */
+
+/** @param {App} app */
+const summaryCard = (app) => card('Summary', properties([
+  ['Link', appLinks(app)],
+  ['Reachable by', appAudience(app)],
+  ['If its node fails', appSurvival(app)],
+  ['Last backup', appBackup(app)],
+  ['Newer version', [appVersions(app), app.summary?.Images.length === 0 && quiet('; that needs the label ', code('io.skep.update=notify'))]],
+]));
+
+/** @param {Api.StackUpdate} update */
+const lastChangeCard = (update) => card('Last change', properties([
+  ['Started', relativeTime(update.StartedAt)],
+  ['By', deploymentAuthor(update)],
+  ['Changes', deploymentChanges(update)],
+  ['Result', deploymentResult(update)],
+]));
+
+/** @param {App} app */
+export function overviewTab(app) {
+  const status = clusterStatus().data;
+  const findings = findingsOfApp(app, status?.Findings);
+  const notices = findingsOfApp(app, status?.Notices);
+  const health = app.summary?.Health;
+  const lastChange = appHistory(app).data?.Deployments[0];
+  return [
+    findings.length > 0
+      ? card('Needs attention', findingsList(findings))
+      : health?.Cause && notice(health.State === 'planned' ? 'busy' : 'warning', `${capitalize(health.State)}: ${health.Cause}`),
+    h('div', { class: 'pair' }, app.summary && summaryCard(app), lastChange && lastChangeCard(lastChange)),
+    card('Services', serviceTable(app.services, {})),
+    health && availabilityCard(app.isStack ? 'stack' : 'service', app.name),
+    notices.length > 0 && card('Notices', findingsList(notices)),
+  ];
+}

@@ -1,0 +1,30 @@
+package io.skep.api.app;
+
+import io.skep.api.backend.ClusterProvider;
+import io.skep.api.http.Router;
+import io.skep.api.usage.AvailabilityRunner;
+import io.skep.apitypes.app.AppRoutes;
+import io.skep.control.access.CallerPermissions;
+import io.skep.manager.ClusterAccess;
+import io.skep.store.ClusterState;
+import java.util.function.Supplier;
+
+/** {@code /skep/apps}. It reads only this manager's memory. */
+public final class AppEndpoints {
+    private final ClusterProvider clusterProvider;
+    private final Supplier<CallerPermissions> permissions;
+
+    /** @param clusterProvider provides the whole cluster, because hidden objects can decide a verdict */
+    public AppEndpoints(ClusterProvider clusterProvider, Supplier<CallerPermissions> permissions) {
+        this.clusterProvider = clusterProvider;
+        this.permissions = permissions;
+    }
+
+    public void addTo(Router router) {
+        router.add(AppRoutes.LIST, _ -> {
+            ClusterAccess cluster = clusterProvider.cluster();
+            ClusterState state = cluster.lastKnownState();
+            return new AppSummaries(state, AvailabilityRunner.observes(cluster), cluster.now()).list(permissions.get());
+        });
+    }
+}

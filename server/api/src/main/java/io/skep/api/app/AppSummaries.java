@@ -1,0 +1,135 @@
+package io.skep.api.app;
+
+import io.skep.api.swarm.ImageUpdateEndpoints;
+import io.skep.api.usage.AvailabilitySummary;
+import io.skep.apitypes.app.AppSummary;
+import io.skep.apitypes.balance.AppVerdict;
+import io.skep.apitypes.usage.AppAvailability;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.explain.AppObservations;
+import io.skep.control.explain.CallerHints;
+import io.skep.control.exposure.Audience;
+import io.skep.control.exposure.Entrance;
+import io.skep.control.exposure.Exposure;
+import io.skep.control.image.UpdateOutlook;
+import io.skep.control.image.WatchedService;
+import io.skep.control.verdict.Verdicts;
+import io.skep.control.volume.NamedMount;
+import io.skep.control.volume.VolumeRecords;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.AvailabilitySpan;
+import io.skep.wire.AvailabilitySubject;
+import io.skep.wire.FollowedStack;
+import io.skep.wire.Service;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Groups the cluster's observations and verdicts by app. Each is computed once for all apps. */
+final class AppSummaries {
+    private final ClusterState state;
+    private final boolean hasQuorum;
+    private final Instant now;
+    private final Map<AvailabilitySubject, List<Service>> servicesByApp;
+    private final Map<AvailabilitySubject, AvailabilitySpan> observations;
+    private final Exposure exposure;
+    private final AppBackups backups;
+
+    AppSummaries(ClusterState state, boolean hasQuorum, Instant now) {
+        this.state = state;
+        this.hasQuorum = hasQuorum;
+        this.now = now;
+        this.servicesByApp = state.services().values().stream()
+                .sorted(Comparator.comparing(DisplayFormat::serviceName))
+                .collect(Collectors.groupingBy(AppObservations::appOf));
+        this.observations = AppObservations.of(state, now);
+        this.exposure = Exposure.of(state);
+        this.backups = new AppBackups(state, now);
+    }
+
+    List<AppSummary> list(CallerPermissions rights) {
+        ClusterState visible = AuthorizedView.of(state, rights);
+        List<AppSummary> apps = new ArrayList<>();
+        // Only an app whose services the caller all sees has a verdict.
+        for (AppVerdict verdict : new Verdicts(state, visible, now).list()) {
+            AppVerdict adapted = verdict.withExplanation(
+                    verdict.node(),
+                    verdict.reason(),
+                    verdict.hints().stream()
+                            .map(hint -> CallerHints.adapt(state, rights, hint))
+                            .toList());
+            apps.add(summarize(subject(verdict.app(), verdict.stack()), adapted));
+        }
+        for (FollowedStack followed : visible.followedStacks().values()) {
+            AvailabilitySubject app = subject(followed.getId(), true);
+            if (!servicesByApp.containsKey(app)) {
+                apps.add(summarize(app, null));
+            }
+        }
+        apps.sort(Comparator.comparing(AppSummary::name));
+        return apps;
+    }
+
+    private static AvailabilitySubject subject(String name, boolean isStack) {
+        return AvailabilitySubject.newBuilder()
+                .setKind(isStack ? AppObservations.STACK : AppObservations.SERVICE)
+                .setName(name)
+                .build();
+    }
+
+    private AppSummary summarize(AvailabilitySubject app, @Nullable AppVerdict verdict) {
+        List<Service> services = servicesByApp.getOrDefault(app, List.of());
+        List<String> names = services.stream().map(DisplayFormat::serviceName).toList();
+        List<String> volumes = services.stream()
+                .flatMap(service -> VolumeRecords.mounts(state, service).stream())
+                .map(NamedMount::name)
+                .distinct()
+                .sorted()
+                .toList();
+        List<Entrance> entrances = names.stream()
+                .flatMap(name -> exposure.entrancesOf(Entrance.Owner.service(name)).stream())
+                .toList();
+        return new AppSummary(
+                app.getName(),
+                app.getKind().equals(AppObservations.STACK),
+                names,
+                volumes,
+                health(app),
+                entrances.stream()
+                        .filter(entrance -> entrance.isRoute()
+                                && !entrance.route().getHost().startsWith("*"))
+                        .map(Entrance::address)
+                        .sorted()
+                        .toList(),
+                entrances.stream()
+                        .map(Entrance::audience)
+                        .reduce(Audience::union)
+                        .map(Audience::text)
+                        .orElse(""),
+                verdict,
+                verdict == null ? "" : verdict.describe(),
+                backups.of(names, volumes),
+                services.stream()
+                        .flatMap(service -> Stream.ofNullable(WatchedService.of(state, service.getId())))
+                        .map(watched -> ImageUpdateEndpoints.describe(watched, UpdateOutlook.of(watched, now)))
+                        .toList());
+    }
+
+    private AppSummary.@Nullable Health health(AvailabilitySubject app) {
+        AvailabilitySpan span = observations.get(app);
+        if (span == null) {
+            return null;
+        }
+        return hasQuorum
+                ? new AppSummary.Health(
+                        AvailabilitySummary.state(span), AvailabilitySummary.code(span), span.getCause())
+                : new AppSummary.Health(AppAvailability.State.UNOBSERVED, null, "this manager has no quorum");
+    }
+}

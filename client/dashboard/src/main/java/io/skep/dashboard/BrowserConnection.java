@@ -1,5 +1,9 @@
 package io.skep.dashboard;
 
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.skep.http.JsonText;
+import java.util.Map;
+import io.skep.dashboard.command.CommandRequests;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -67,6 +71,7 @@ final class BrowserConnection implements Runnable {
 
     private final Socket browser;
     private final BrowserPolicy guard;
+private final CommandRequests commands;
     private final BlockingQueue<Optional<FullHttpRequest>> requests = new ArrayBlockingQueue<>(8);
     private final EmbeddedChannel answers = HeapChannels.of(new HttpResponseEncoder());
     private final TerminalWebSocket frames;
@@ -74,9 +79,10 @@ final class BrowserConnection implements Runnable {
     private boolean gone;
     private volatile boolean answering;
 
-    BrowserConnection(Socket browser, BrowserPolicy guard) {
+    BrowserConnection(Socket browser, BrowserPolicy guard, CommandRequests commands) {
         this.browser = browser;
         this.guard = guard;
+this.commands = commands;
         this.frames = new TerminalWebSocket(browser);
     }
 
@@ -180,7 +186,7 @@ final class BrowserConnection implements Runnable {
     }
 
     /** Handles one request, and returns whether to keep the connection open. */
-    private boolean handle(FullHttpRequest request) throws IOException {
+    private boolean handle(FullHttpRequest request) throws IOException, InterruptedException {
         if (request.decoderResult().isFailure()) {
             send(text(400, ""));
             return false;
@@ -215,7 +221,8 @@ final class BrowserConnection implements Runnable {
             }
             case BrowserPolicy.Compose(String operation, EngineConnection.Dialer dialer) ->
                 send(compose(new ComposeHandler(dialer), operation, request));
-            case BrowserPolicy.Api(String uri, EngineConnectionPool engine) -> {
+            case BrowserPolicy.Commands(String operation, EngineConnection.Dialer dialer) -> serveCommands(operation, dialer, request);
+case BrowserPolicy.Api(String uri, EngineConnectionPool engine) -> {
                 return proxy(request, uri, engine);
             }
         }
@@ -246,7 +253,26 @@ final class BrowserConnection implements Runnable {
         return response;
     }
 
-    private static FullHttpResponse text(int status, String text) {
+    private void serveCommands(String operation, EngineConnection.Dialer dialer, FullHttpRequest request) throws IOException, InterruptedException {
+HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+head.headers().set(HttpHeaderNames.CONTENT_TYPE, "application/x-ndjson").set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED).set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DATA_POLICY);
+send(head);
+commands.handle(operation, ByteBufUtil.getBytes(request.content()), dialer, this::sendEvent);
+write(LastHttpContent.EMPTY_LAST_CONTENT);
+}
+
+/** A command continues without its browser, so that a phone that goes to sleep leaves no app half stopped. */
+private void sendEvent(Map<String, ?> event) {
+synchronized (answers) {
+try {
+write(new DefaultHttpContent(Unpooled.wrappedBuffer((JsonText.compact(event) + "\n").getBytes(StandardCharsets.UTF_8))));
+} catch (IOException _) {
+answers.releaseOutbound();
+}
+}
+}
+
+private static FullHttpResponse text(int status, String text) {
         return page(status, "text/plain; charset=utf-8", text.getBytes(StandardCharsets.UTF_8));
     }
 

@@ -1,5 +1,7 @@
 package io.skep.dashboard;
 
+import io.skep.dashboard.command.CommandInterpreter;
+import io.skep.dashboard.command.CommandRequests;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -15,17 +17,19 @@ final class BrowserListener implements AutoCloseable {
 
     private final ServerSocket listener;
     private final BrowserPolicy policy;
+private final CommandRequests commands;
     private final Semaphore permits;
     private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
 
-    private BrowserListener(ServerSocket listener, BrowserPolicy policy, int connectionsMax) {
+    private BrowserListener(ServerSocket listener, BrowserPolicy policy, CommandInterpreter interpreter, int connectionsMax) {
         this.listener = listener;
         this.policy = policy;
+this.commands = new CommandRequests(interpreter);
         this.permits = new Semaphore(connectionsMax);
     }
 
-    static BrowserListener start(ServerSocket socket, BrowserPolicy policy, int connectionsMax) {
-        BrowserListener started = new BrowserListener(socket, policy, connectionsMax);
+    static BrowserListener start(ServerSocket socket, BrowserPolicy policy, CommandInterpreter interpreter, int connectionsMax) {
+        BrowserListener started = new BrowserListener(socket, policy, interpreter, connectionsMax);
         Thread.ofPlatform().name("dashboard").daemon().start(started::accept);
         return started;
     }
@@ -41,7 +45,7 @@ final class BrowserListener implements AutoCloseable {
                 Socket browser = listener.accept();
                 browser.setTcpNoDelay(true);
                 connections.add(browser);
-                BrowserConnection visit = new BrowserConnection(browser, policy);
+                BrowserConnection visit = new BrowserConnection(browser, policy, commands);
                 Thread.ofVirtual().name("dashboard-visit").start(() -> {
                     try {
                         visit.run();

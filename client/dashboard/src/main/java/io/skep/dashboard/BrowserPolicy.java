@@ -26,6 +26,9 @@ interface BrowserPolicy {
     /** Export, compare or deploy a stack. */
     record Compose(String operation, EngineConnection.Dialer dialer) implements Decision {}
 
+    /** Preview or run {@code skep} commands. */
+    record Commands(String operation, EngineConnection.Dialer dialer) implements Decision {}
+
     Decision authenticate(FullHttpRequest request);
 
     /** Returns whether a request has a valid session, which is required before a large body is read. */

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 final class BrowserRequests {
     private static final String API = "/api";
     private static final String COMPOSE = "/compose/";
+    private static final String COMMANDS = "/commands/";
     private static final Pattern VERSIONED = Pattern.compile("/v1\\.[0-9]{1,3}/[^#\\s]+");
     private static final Set<HttpMethod> METHODS =
             Set.of(HttpMethod.GET, HttpMethod.POST, HttpMethod.PUT, HttpMethod.DELETE);
@@ -64,7 +65,10 @@ final class BrowserRequests {
         if (path.startsWith(COMPOSE) && request.method().equals(HttpMethod.POST)) {
             return new BrowserPolicy.Compose(path.substring(COMPOSE.length()), engine.dialer());
         }
-        return reads(request)
+        if (path.startsWith(COMMANDS) && request.method().equals(HttpMethod.POST)) {
+return new BrowserPolicy.Commands(path.substring(COMMANDS.length()), engine.dialer());
+}
+return reads(request)
                 ? new BrowserPolicy.File(path.substring(1).replaceFirst("^login\\.html\\?.*", "login.html"))
                 : new BrowserPolicy.Denied(405, "");
     }

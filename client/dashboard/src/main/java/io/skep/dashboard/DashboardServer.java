@@ -1,5 +1,6 @@
 package io.skep.dashboard;
 
+import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.dashboard.stack.ComposeHandler;
 import io.skep.http.EngineConnection;
 import java.io.IOException;
@@ -20,16 +21,16 @@ public final class DashboardServer implements AutoCloseable {
     private final BrowserAuthenticator guard;
     private final EngineConnectionPool engine;
 
-    private DashboardServer(ServerSocket socket, EngineConnection.Dialer dialer) {
+    private DashboardServer(ServerSocket socket, EngineConnection.Dialer dialer, CommandInterpreter interpreter) {
         this.engine = new EngineConnectionPool(dialer);
         this.guard = new BrowserAuthenticator(socket.getLocalPort(), engine);
-        this.listener = BrowserListener.start(socket, guard, CONNECTIONS_MAX);
+        this.listener = BrowserListener.start(socket, guard, interpreter, CONNECTIONS_MAX);
     }
 
     /** Listens on a loopback port; 0 selects a free one. */
-    public static DashboardServer start(int port, EngineConnection.Dialer dialer) throws IOException {
+    public static DashboardServer start(int port, EngineConnection.Dialer dialer, CommandInterpreter interpreter) throws IOException {
         ServerSocket listener = new ServerSocket(port, CONNECTIONS_MAX, InetAddress.ofLiteral("127.0.0.1"));
-        return new DashboardServer(listener, dialer);
+        return new DashboardServer(listener, dialer, interpreter);
     }
 
     /** Opens daemon connections in advance, to speed up the first page load. */

@@ -2,6 +2,7 @@ package io.skep.dashboard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.PinnedCertificate;
 import io.skep.certs.tls.TlsIdentity;
@@ -30,7 +31,7 @@ public final class HostedDashboard {
 
     private HostedDashboard() {}
 
-    public static void main(String[] arguments) throws IOException {
+    public static void serve(CommandInterpreter interpreter) throws IOException {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         String line = input.readLine();
         if (line == null) {
@@ -45,7 +46,7 @@ public final class HostedDashboard {
             var _ = start(
                     new InetSocketAddress(port),
                     material,
-                    new SessionAuthenticator(settings.text("Origin"), () -> SocketEngineConnection.open(socket)));
+                    new SessionAuthenticator(settings.text("Origin"), () -> SocketEngineConnection.open(socket)), interpreter);
         } catch (IOException | CredentialException | GeneralSecurityException e) {
             System.out.println("failed to listen on port " + port + ": " + e.getMessage());
             return;
@@ -54,7 +55,7 @@ public final class HostedDashboard {
         input.transferTo(Writer.nullWriter());
     }
 
-    static BrowserListener start(InetSocketAddress address, TlsMaterial material, BrowserPolicy policy)
+    static BrowserListener start(InetSocketAddress address, TlsMaterial material, BrowserPolicy policy, CommandInterpreter interpreter)
             throws IOException, GeneralSecurityException {
         TlsIdentity identity = TlsIdentity.ofNode(material, InstantSource.system());
         SSLContext context = SSLContext.getInstance("TLS");
@@ -65,6 +66,6 @@ public final class HostedDashboard {
                 .createServerSocket(address.getPort(), CONNECTIONS_MAX, address.getAddress());
         socket.setEnabledProtocols(new String[] {"TLSv1.3"});
         socket.setNeedClientAuth(true);
-        return BrowserListener.start(socket, policy, CONNECTIONS_MAX);
+        return BrowserListener.start(socket, policy, interpreter, CONNECTIONS_MAX);
     }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.dashboard.command.ScriptedInterpreter;
 import io.skep.certs.api.PinnedCertificate;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
@@ -46,7 +47,7 @@ class HostedDashboardTest {
         listener = HostedDashboard.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 server.trusting(client.certificatePem()),
-                new SessionAuthenticator("https://skep.home", engine));
+                new SessionAuthenticator("https://skep.home", engine), ScriptedInterpreter.ECHO);
     }
 
     @AfterEach

@@ -38,7 +38,7 @@ final class DashboardProcess implements AutoCloseable {
     static final Duration PERIOD = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(DashboardProcess.class);
-    private static final String MAIN_CLASS = "io.skep.dashboard.HostedDashboard";
+    private static final String MAIN_CLASS = "io.skep.cli.HostedDashboardMain";
     private static final int RETRY_SECONDS_MAX = 60;
     private static final Progress STARTING = Progress.pending("the dashboard is starting");
     private static final Progress STOPPING = Progress.pending("the dashboard is stopping");

@@ -1,5 +1,8 @@
 package io.skep.apitypes.backup;
 
+import io.skep.apitypes.json.OmitEmpty;
+import org.jspecify.annotations.Nullable;
+
 import java.util.List;
 
 /**
@@ -7,8 +10,11 @@ import java.util.List;
  *
  * @param hasCopy whether the node has the volume
  * @param warnings those of a restore on that node
+ * @param node that node's name
+ * @param backup the snapshot that {@code at} selects
+ * @param error why it selects none
  */
-public record VolumeRestorePreview(boolean hasCopy, List<String> warnings) {
+public record VolumeRestorePreview(boolean hasCopy, List<String> warnings, String node, BackupSnapshots.@Nullable Snapshot backup, @OmitEmpty String error) {
     /**
      * The target of a restore.
      *

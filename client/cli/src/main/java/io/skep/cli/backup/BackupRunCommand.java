@@ -2,6 +2,9 @@ package io.skep.cli.backup;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.common.label.SkepLabel;
+import io.skep.apitypes.backup.BackupOverview;
+import picocli.CommandLine.Option;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.BackupRunReport;
 import io.skep.cli.command.CommandContext;
@@ -38,13 +41,36 @@ final class BackupRunCommand implements Callable<Integer> {
     @Parameters(arity = "0..*", paramLabel = "VOLUME", description = "Back up only these volumes or host paths")
     private List<String> volumes = new ArrayList<>();
 
-    BackupRunCommand(CommandContext terminal) {
+    @Option(names = "--dry-run", description = "Show the steps and the repository, and back up nothing")
+private boolean dryRun;
+
+BackupRunCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
-    @Override
+    private void preview() throws IOException {
+if (format.isJson()) {
+throw new IOException("--dry-run prints only text; use skep backup status --format json");
+}
+BackupOverview status = daemon.api().call(BackupRoutes.STATUS.at());
+if (status.location().isEmpty()) {
+throw new IOException("no backup repository is configured; see skep backup configure");
+}
+List<String> steps = volumes.isEmpty()
+? status.steps().stream().map(BackupOverview.Step::name).filter(name -> !name.equals("check")).toList()
+: new VolumeNames(terminal, daemon.api()).expand(volumes).stream().map(name -> "volume " + name).toList();
+terminal.out().println("Would back up to " + printable(status.location()) + ":");
+steps.forEach(step -> terminal.out().println("  " + printable(step)));
+terminal.out().println("A volume's tasks pause for its last pass, unless the label " + SkepLabel.BACKUP.key() + " says otherwise.");
+}
+
+@Override
     public Integer call() throws IOException {
-        JsonView json = daemon.api()
+        if (dryRun) {
+preview();
+return CommandLine.ExitCode.OK;
+}
+JsonView json = daemon.api()
                 .json(BackupRoutes.RUN
                         .at()
                         .withBody(

@@ -1,5 +1,7 @@
 package io.skep.cli.command;
 
+import org.jspecify.annotations.Nullable;
+import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.certs.CredentialException;
 import io.skep.common.JsonView;
@@ -17,12 +19,22 @@ import java.util.Map;
  * The streams, environment and clock of a command.
  *
  * @param secrets prompts the user without echo
+ * @param browserUser present if the dashboard runs the command
  */
 public record CommandContext(
-        PrintWriter out, PrintWriter err, Map<String, String> environment, InstantSource clock, SecretPrompt secrets) {
+        PrintWriter out, PrintWriter err, Map<String, String> environment, InstantSource clock, SecretPrompt secrets, CommandInterpreter.@Nullable User browserUser) {
     private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);
 
-    /** Prompts the user for a secret. */
+    public CommandContext(PrintWriter out, PrintWriter err, Map<String, String> environment, InstantSource clock, SecretPrompt secrets) {
+this(out, err, environment, clock, secrets, null);
+}
+
+/** Returns whether the working directory and standard input are the user's. */
+public boolean isLocal() {
+return browserUser == null;
+}
+
+/** Prompts the user for a secret. */
     @FunctionalInterface
     public interface SecretPrompt {
         /**
@@ -52,8 +64,7 @@ public record CommandContext(
                 new PrintWriter(new EscapingWriter(out, System.lineSeparator()), true),
                 new PrintWriter(new EscapingWriter(err, System.lineSeparator()), true),
                 environment,
-                clock,
-                secrets);
+                clock, secrets, browserUser);
     }
 
     // Without a terminal, System.console() is null before JDK 22 and again since JDK 25.
@@ -95,6 +106,6 @@ public record CommandContext(
 
     /** Returns a context that prints everything on standard error, to keep progress out of JSON output. */
     public CommandContext withOutputOnError() {
-        return new CommandContext(err, err, environment, clock, secrets);
+        return new CommandContext(err, err, environment, clock, secrets, browserUser);
     }
 }

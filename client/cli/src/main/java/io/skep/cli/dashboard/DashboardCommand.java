@@ -1,5 +1,6 @@
 package io.skep.cli.dashboard;
 
+import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.user.UserInviteCommand;
@@ -29,6 +30,7 @@ public final class DashboardCommand implements Callable<Integer> {
 
     private final CommandContext terminal;
     private final InputStream keyboard;
+private final CommandInterpreter interpreter;
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -40,13 +42,14 @@ public final class DashboardCommand implements Callable<Integer> {
             description = "Port to listen on, on localhost only (default: any free port)")
     private int port;
 
-    private DashboardCommand(CommandContext terminal, InputStream keyboard) {
+    private DashboardCommand(CommandContext terminal, InputStream keyboard, CommandInterpreter interpreter) {
         this.terminal = terminal;
         this.keyboard = keyboard;
+this.interpreter = interpreter;
     }
 
-    public static CommandLine commandLine(CommandContext terminal, InputStream keyboard) {
-        return new CommandLine(new DashboardCommand(terminal, keyboard))
+    public static CommandLine commandLine(CommandContext terminal, InputStream keyboard, CommandInterpreter interpreter) {
+        return new CommandLine(new DashboardCommand(terminal, keyboard, interpreter))
                 .addSubcommand(new DashboardUpCommand(terminal))
                 .addSubcommand(new DashboardDownCommand(terminal))
                 .addSubcommand(UserInviteCommand.forDashboard(terminal))
@@ -81,7 +84,7 @@ public final class DashboardCommand implements Callable<Integer> {
 
     private DashboardServer start() throws IOException {
         try {
-            return DashboardServer.start(port, daemon::connect);
+            return DashboardServer.start(port, daemon::connect, interpreter);
         } catch (java.net.BindException e) {
             throw new IOException("failed to listen on port " + port + ": " + e.getMessage()
                     + "; choose another with --port, or omit it");

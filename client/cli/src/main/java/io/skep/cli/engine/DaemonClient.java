@@ -1,5 +1,6 @@
 package io.skep.cli.engine;
 
+import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.WideningPrompt;
 import io.skep.common.Digests;
@@ -139,7 +140,11 @@ public final class DaemonClient {
 
     /** Opens a raw connection to the API. */
     public EngineConnection connect() throws IOException {
-        return new WaitReportingConnection(dialer().dial(), terminal.err(), new WideningPrompt(terminal, confirmed));
+        CommandInterpreter.User user = terminal.browserUser();
+if (user != null) {
+return new WaitReportingConnection(user.dialer().dial(), terminal.err(), user.consent());
+}
+return new WaitReportingConnection(dialer().dial(), terminal.err(), new WideningPrompt(terminal, confirmed));
     }
 
     /**
@@ -155,7 +160,10 @@ public final class DaemonClient {
     }
 
     private synchronized FailoverDialer dialer() throws IOException {
-        if (dialer == null) {
+        if (!terminal.isLocal()) {
+throw new IOException("this command needs the contexts of your computer; run it in a terminal");
+}
+if (dialer == null) {
             Consumer<String> notices = line -> terminal.err().println("skep: " + line);
             DockerConfigDirectory config = DockerConfigDirectory.of(terminal.environment());
             DaemonEndpoint selected = new DaemonSelector(

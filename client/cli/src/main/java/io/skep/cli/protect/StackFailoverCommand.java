@@ -2,6 +2,9 @@ package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import java.util.stream.Collectors;
+import java.util.HashMap;
+import java.util.Map;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.StackProtectionRoutes;
@@ -75,6 +78,7 @@ public final class StackFailoverCommand implements Callable<Integer> {
                     .println(printable("Node " + move.to() + " takes over from " + move.from()
                             + ". The app loses what it wrote to its periodically copied data since "
                             + PeriodicProgress.time(copiedAt) + "."));
+text.out().println(printable("That data is in " + sources(stack, move) + "."));
         }
         if (!dryRun && !takeover.moves().isEmpty()) {
             if (!yes) {
@@ -89,7 +93,14 @@ public final class StackFailoverCommand implements Callable<Integer> {
         return 0;
     }
 
-    private StackTakeover request(String stack, @Nullable Instant copiedAt, boolean plan) throws IOException {
+    /** The name of a host path's record means nothing to its owner. */
+private String sources(String stack, StackTakeover.Move move) throws IOException {
+Map<String, String> sources = new HashMap<>();
+target.daemon().api().findOrEmpty(StackProtectionRoutes.INSPECT.at(stack)).data().forEach(item -> sources.put(item.name(), item.source()));
+return move.volumes().stream().map(name -> sources.getOrDefault(name, name)).distinct().sorted().collect(Collectors.joining(", "));
+}
+
+private StackTakeover request(String stack, @Nullable Instant copiedAt, boolean plan) throws IOException {
         return target.daemon()
                 .api()
                 .call(StackProtectionRoutes.FAIL_OVER

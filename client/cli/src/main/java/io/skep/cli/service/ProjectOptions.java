@@ -35,7 +35,10 @@ public final class ProjectOptions {
 
     /** Returns the name of the project's stack, or null outside a project. */
     public @Nullable String stack(CommandContext terminal) throws IOException {
-        return name.isEmpty()
+        if (name.isEmpty() && !terminal.isLocal()) {
+return null;
+}
+return name.isEmpty()
                 ? new StackFileOptions(files, directory, variableFiles).projectName(terminal.environment())
                 : name;
     }

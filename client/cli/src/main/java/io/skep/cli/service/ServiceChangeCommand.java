@@ -1,5 +1,14 @@
 package io.skep.cli.service;
 
+import io.skep.compose.deploy.DiffRedactor;
+import io.skep.compose.deploy.SpecDiff;
+import io.skep.compose.deploy.StackChange;
+import io.skep.cli.stack.StackOutput;
+import java.util.Map;
+import java.nio.charset.StandardCharsets;
+import io.skep.http.JsonText;
+import io.skep.common.JsonView;
+import picocli.CommandLine.Option;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
@@ -18,7 +27,10 @@ abstract class ServiceChangeCommand extends ApiCommand {
     @Mixin
     private TaskWaitOptions wait = new TaskWaitOptions();
 
-    ServiceChangeCommand(CommandContext terminal) {
+    @Option(names = "--dry-run", description = "Show the changes to the spec, and make none")
+private boolean dryRun;
+
+ServiceChangeCommand(CommandContext terminal) {
         super(terminal);
     }
 
@@ -26,10 +38,27 @@ abstract class ServiceChangeCommand extends ApiCommand {
         return project.resolver(terminal, api).resolve(name);
     }
 
-    /** Sends the change, or a rollback for null. */
+    private void preview(ServiceTarget target, ApiObjects.@Nullable SpecChange change) throws IOException {
+JsonView service = target.service();
+if (change == null && !service.has("PreviousSpec")) {
+throw new IOException("service " + target.name() + " does not have a previous spec");
+}
+// Through JSON, so that equal numbers have one type.
+JsonView after = change == null ? service.at("PreviousSpec") : JsonView.read(JsonText.compactWithoutNulls(change.apply(service)).getBytes(StandardCharsets.UTF_8));
+List<StackChange.Field> fields = SpecDiff.between(service.at("Spec"), after);
+print("Would " + (change == null ? "roll back " : "update ") + target.name() + (fields.isEmpty() ? ", with the same spec" : ":"));
+DiffRedactor redactor = new DiffRedactor(Map.of(), Map.of());
+fields.forEach(field -> print("  " + StackOutput.describe(redactor.redact(field))));
+}
+
+/** Sends the change, or a rollback for null. */
     final void submit(ApiClient api, ServiceTarget target, String registryAuth, ApiObjects.@Nullable SpecChange change)
             throws IOException, InterruptedException {
-        boolean rollback = change == null;
+        if (dryRun) {
+preview(target, change);
+return;
+}
+boolean rollback = change == null;
         Set<String> earlier = TaskProgress.taskIds(api, target.name());
         List<String> warnings = ApiObjects.update(
                         api,

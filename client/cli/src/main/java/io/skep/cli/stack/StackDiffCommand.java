@@ -102,16 +102,7 @@ final class StackDiffCommand implements Callable<Integer> {
     private static void print(StackChange change, DiffRedactor redactor, PrintWriter out) {
         out.println(
                 change.action().name().toLowerCase(Locale.ROOT) + " " + change.kind() + " " + printable(change.name()));
-        for (StackChange.Field whole : change.fields()) {
-            StackChange.Field field = redactor.redact(whole);
-            String line = field.before().isEmpty()
-                    ? "+ " + field.path() + ": " + shortened(field.after())
-                    : field.after().isEmpty()
-                            ? "- " + field.path() + ": " + shortened(field.before())
-                            : "~ " + field.path() + ": " + shortened(field.before()) + " -> "
-                                    + shortened(field.after());
-            out.println("  " + printable(line));
-        }
+        change.fields().forEach(field -> out.println("  " + line(redactor.redact(field))));
         List<String> tasks = change.restartedTasks();
         if (!tasks.isEmpty()) {
             int more = tasks.size() - TASKS_SHOWN_MAX;
@@ -122,7 +113,15 @@ final class StackDiffCommand implements Callable<Integer> {
         }
     }
 
-    private static Map<String, Object> json(StackChange change, DiffRedactor redactor) {
+    static String line(StackChange.Field field) {
+return printable(field.before().isEmpty()
+? "+ " + field.path() + ": " + shortened(field.after())
+: field.after().isEmpty()
+? "- " + field.path() + ": " + shortened(field.before())
+: "~ " + field.path() + ": " + shortened(field.before()) + " -> " + shortened(field.after()));
+}
+
+private static Map<String, Object> json(StackChange change, DiffRedactor redactor) {
         List<Map<String, Object>> fields = change.fields().stream()
                 .map(redactor::redact)
                 .map(field -> JsonFields.object(

@@ -66,11 +66,11 @@ record StackHistoryText(String stack, DeploymentHistory history) {
     }
 
     /** Describes what a rollback returns to. */
-    String target(StackDeployment rollback) {
+    String target(String verb, StackDeployment rollback) {
         long number = requireNonNullElse(rollback.returnsTo(), 0L);
         String specs = number == 0
-                ? "Returning to the stack before its first recorded deployment"
-                : "Returning to deployment " + number + label(number);
+                ? verb + " to the stack before its first recorded deployment"
+                : verb + " to deployment " + number + label(number);
         return specs
                 + history.deployments().stream()
                         .filter(undone -> rollback.protectsData() && undone.id().equals(rollback.undoes()))

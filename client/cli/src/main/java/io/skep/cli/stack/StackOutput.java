@@ -2,6 +2,7 @@ package io.skep.cli.stack;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
+import io.skep.compose.deploy.StackChange;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.status.WhyCommand;
 import io.skep.compose.deploy.DeployFailedException;
@@ -16,7 +17,12 @@ public record StackOutput(CommandContext terminal) {
         terminal.out().println(printable(UserErrorText.clean(line)));
     }
 
-    public SafeUpdateFailedException explain(SafeUpdateFailedException failure) {
+    /** Returns a line of a diff. */
+public static String describe(StackChange.Field field) {
+return StackDiffCommand.line(field);
+}
+
+public SafeUpdateFailedException explain(SafeUpdateFailedException failure) {
         if (!failure.log().isEmpty()) {
             PrintWriter err = terminal.err();
             err.println();

@@ -67,7 +67,10 @@ final class StackRollbackCommand implements Callable<Integer> {
             description = "End a stuck safe update, and start the stack with its specs and data as they are")
     private boolean abandon;
 
-    @Mixin
+    @Option(names = "--dry-run", description = "Show the target, the changes and the affected data, and change nothing")
+private boolean dryRun;
+
+@Mixin
     private StackWaitOptions wait = new StackWaitOptions();
 
     @Mixin
@@ -95,7 +98,9 @@ final class StackRollbackCommand implements Callable<Integer> {
             String done = "Stack " + stack + (detach ? " is being rolled back" : " is rolled back");
             String unchanged = "Stack " + stack + " is already as it was before its last deploy.";
             Optional<StackDeployment> active = data || number != null ? Optional.empty() : rollback.active();
-            if (abandon || active.isPresent()) {
+            if (dryRun) {
+new RollbackPreview(api, stack).lines(rollback, active.orElse(null), number, data, abandon).forEach(output::print);
+} else if (abandon || active.isPresent()) {
                 String status = rollback.cancel(abandon);
                 output.print(
                         !abandon && active.orElseThrow().plain() ? done + "." : "Stack " + stack + ": " + status + ".");
@@ -104,7 +109,7 @@ final class StackRollbackCommand implements Callable<Integer> {
                 if (update != null) {
                     StackHistoryText text = new StackHistoryText(
                             stack, DeploymentRoutes.HISTORY.response().read(StackRollback.history(api, stack, true)));
-                    output.print(text.target(update));
+                    output.print(text.target("Returning", update));
                     output.print(done + restoredData(rollback.await(update)) + ".");
                     text.hints(update).forEach(output::print);
                 } else {

@@ -31,7 +31,7 @@ public final class UndeployedEdits {
             CommandContext terminal, ApiClient daemon, StackFileOptions files, List<String> services) {
         Diagnostics unreported = new Diagnostics();
         try (StackApi api = new StackApi(daemon::connect)) {
-            if (!files.exist(terminal.environment())) {
+            if (!terminal.isLocal() || !files.exist(terminal.environment())) {
                 return List.of();
             }
             ComposeProject project = files.load(terminal.environment(), services, unreported);

@@ -51,7 +51,10 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
     @Option(names = "--retry", description = "Also install an image that failed or was rolled back")
     private boolean retry;
 
-    ImageUpdateRunCommand(CommandContext terminal) {
+    @Option(names = "--dry-run", description = "Show the updates that the last check has found, and install none")
+private boolean dryRun;
+
+ImageUpdateRunCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
@@ -63,7 +66,7 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
         daemon.api().call(DeploymentRoutes.LIST.at()).stream()
                 .filter(StackDeployment::finished)
                 .forEach(update -> knownUpdates.add(update.id()));
-        List<WatchedImage> services = ImageUpdateCommand.check(daemon.api(), names, true).stream()
+        List<WatchedImage> services = (dryRun ? known() : ImageUpdateCommand.check(daemon.api(), names, true)).stream()
                 .filter(service -> !names.isEmpty() || !service.policy().equals("notify"))
                 .toList();
         if (services.isEmpty()) {
@@ -71,7 +74,9 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
                     .println("No service has the label " + SkepLabel.UPDATE.key() + " with digest, patch or minor.");
         }
         for (WatchedImage service : services) {
-            if (!awaitUpdates(service)) {
+            if (dryRun) {
+update(service);
+} else if (!awaitUpdates(service)) {
                 update(
                         service.state() == WatchedImage.State.UPDATING
                                 ? ImageUpdateCommand.check(daemon.api(), List.of(service.id()), false)
@@ -82,7 +87,18 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
         return failed ? CommandLine.ExitCode.SOFTWARE : CommandLine.ExitCode.OK;
     }
 
-    private void update(WatchedImage service) throws IOException, InterruptedException {
+    /** A new check would start the updates that are due. */
+private List<WatchedImage> known() throws IOException {
+List<WatchedImage> all = daemon.api().call(ImageUpdateRoutes.LIST.at()).services();
+List<WatchedImage> named = new ArrayList<>();
+for (String name : names) {
+named.add(all.stream().filter(each -> each.name().equals(name) || each.id().equals(name)).findFirst()
+.orElseThrow(() -> new IOException("no service " + name + " has the label " + SkepLabel.UPDATE.key() + "; see skep update ls")));
+}
+return names.isEmpty() ? all : named;
+}
+
+private void update(WatchedImage service) throws IOException, InterruptedException {
         String name = service.name();
         WatchedImage.State state = service.state();
         boolean leavesData = service.waitCode() == WatchedImage.WaitCode.DATA_PATH_CHANGED;
@@ -105,7 +121,12 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
                             && !service.detail().isEmpty())) {
                 terminal.err().println("WARNING: " + name + ": " + service.detail());
             }
-            try {
+            if (dryRun) {
+terminal.out().println("Would update " + name + " from " + UpdatedImages.shortName(service.image()) + " to "
++ (service.available().isEmpty() ? "the newest allowed image" : UpdatedImages.shortName(service.available())));
+return;
+}
+try {
                 daemon.api()
                         .call(ImageUpdateRoutes.RUN.at(service.id()).withQuery(new StartedImageUpdate.Query(retry)));
             } catch (ApiStatusException e) {

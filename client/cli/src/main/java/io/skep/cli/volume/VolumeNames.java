@@ -98,7 +98,7 @@ public final class VolumeNames {
         StackFileOptions files =
                 new StackFileOptions(List.of(), null, List.of()).asCompose("", List.of("*"), List.of(), true);
         Diagnostics diagnostics = new Diagnostics();
-        return files.exist(terminal.environment())
+        return terminal.isLocal() && files.exist(terminal.environment())
                 ? ComposeLoader.load(files.input(terminal.environment(), diagnostics), diagnostics)
                 : null;
     }

@@ -53,7 +53,7 @@ final class StackHistoryTextTest {
     void aRollbackNamesItsDataAndTheOlderCopy() throws IOException {
         StackHistoryText text = new StackHistoryText("shop", json(DeploymentHistory.class, HISTORY));
         StackDeployment rollback = json(StackDeployment.class, "{'Undoes': 'f', 'ReturnsTo': 5, 'ProtectsData': true}");
-        assertThat(text.target(rollback))
+        assertThat(text.target("Returning", rollback))
                 .isEqualTo("Returning to deployment 5 (commit 5, 2027-01-04 09:00 UTC), with the data from just before"
                         + " deployment 6 (commit 6, 2027-01-04 10:00 UTC)");
         assertThat(text.hints(rollback))
@@ -61,7 +61,7 @@ final class StackHistoryTextTest {
                         + " run: skep stack rollback shop --to 4 --data");
 
         StackDeployment specs = json(StackDeployment.class, "{'Undoes': 'e', 'ReturnsTo': 4}");
-        assertThat(text.target(specs)).endsWith("deployment 4 (2027-01-03 09:00 UTC); the data stays as it is");
+        assertThat(text.target("Returning", specs)).endsWith("deployment 4 (2027-01-03 09:00 UTC); the data stays as it is");
         assertThat(text.hints(specs)).isEqualTo(text.hints(rollback));
     }
 

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Lists the fields in which two specs differ, with the names that {@code docker service inspect} shows. */
-final class SpecDiff {
+public final class SpecDiff {
     private static final Pattern DURATION = Pattern.compile(".*(Delay|Monitor|Window|Period|Interval|Timeout)");
     private static final String LOG_OPTIONS = "TaskTemplate.LogDriver.Options.";
 
@@ -27,7 +27,7 @@ final class SpecDiff {
 
     private SpecDiff() {}
 
-    static List<Field> between(JsonView before, JsonView after) {
+    public static List<Field> between(JsonView before, JsonView after) {
         SpecDiff diff = new SpecDiff();
         diff.compare("", before, after);
         return diff.fields;

@@ -360,7 +360,9 @@ public final class RepositoryEndpoints {
         VolumeRecord volume = state.volumes().get(name);
         boolean hasCopy = volume != null && new VolumeSurveyor(provider).hasCopy(target, volume);
         List<String> warnings = new ArrayList<>(RestoreTarget.warnings(state, name, target));
-        if (!query.at().isEmpty()) {
+        BackupSnapshots.Snapshot backup = null;
+String error = "";
+if (!query.at().isEmpty()) {
             BackupRunner runner = new BackupRunner(cluster(), directories);
             try {
                 ResticSnapshot snapshot = runner.find(
@@ -368,11 +370,13 @@ public final class RepositoryEndpoints {
                         query.cluster(),
                         query.at().equals("latest") ? null : at(query.at()));
                 warnings.addAll(runner.restoreWarnings(state, name, snapshot, target));
-            } catch (CommandException _) {
-                // The restore reports a missing backup; the warnings about the node still apply.
+            backup = SnapshotJson.of(snapshot);
+} catch (CommandException e) {
+// The warnings about the node still apply.
+error = e.text();
             }
         }
-        return new VolumeRestorePreview(hasCopy, warnings);
+        return new VolumeRestorePreview(hasCopy, warnings, DisplayFormat.name(target), backup, error);
     }
 
     private static Node target(ClusterState state, String name, String chosen) {

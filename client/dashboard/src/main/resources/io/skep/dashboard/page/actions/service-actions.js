@@ -1,35 +1,24 @@
 // The actions on services and stacks.
 
-import { call, get, post, updateSpec } from '../lib/api.js';
+import { call, get, isUnsupported, updateSpec } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { plural, shellQuote, shortImage } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
 import { STACK_LABEL, isCurrent, isJob, tasksOfService } from '../state/model.js';
+import { currentUser } from '../state/permissions.js';
 import { describeUpdatePolicy } from '../ui/service-settings.js';
+import { commandAction } from './command-action.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
-
-/**
- * Applies a change to the newest spec of a service.
- * @param {string} id
- * @param {(spec: Api.ServiceSpec) => void} change
- * @param {import('../lib/api.js').Parameters} [parameters]
- */
-const updateService = (id, change, parameters) => updateSpec(`services/${id}`, change, { registryAuthFrom: 'spec', ...parameters });
-
-/**
- * Adds the digest, as the docker CLI does, so that all nodes run the same image. Without access to the registry, the name stays as it is.
- * @param {string} image
- */
-const pinImage = async (image) => (image.includes('@')
-  ? image
-  : get(`distribution/${image.split('/').map(encodeURIComponent).join('/')}/json`).then(({ Descriptor }) => `${image}@${Descriptor.digest}`, () => image));
 
 /** @param {Api.Service} service */
 const taskCount = (service) => plural(tasksOfService(service.ID).filter((task) => isCurrent(task) && task.desiredState !== 'shutdown').length, 'task');
 
-/** @param {Api.ServiceSpec | undefined} spec */
-const imageOf = (spec) => shortImage(spec?.TaskTemplate.ContainerSpec?.Image);
+/** @param {Api.Service} service */
+export const imageField = ({ Spec }) => ({ name: 'image', label: 'Image', value: shortImage(Spec.TaskTemplate.ContainerSpec?.Image) });
+
+/** @param {string} image */
+export const invalidImage = (image) => !/^\S+$/.test(image) && 'Enter an image name without spaces, such as nginx:1.29.';
 
 /**
  * @param {Api.Service} service
@@ -63,100 +52,51 @@ const scale = (service, current) => ({
   preview: ({ replicas }) => h('p', {}, scalePreview(current, Number(replicas))),
   command: ({ replicas }) => `skep service scale ${service.Spec.Name}=${replicas}`,
   run: async ({ replicas }) => {
-    await updateService(service.ID, (spec) => { spec.Mode = { Replicated: { Replicas: Number(replicas) } }; });
+    await updateSpec(`services/${service.ID}`, (spec) => { spec.Mode = { Replicated: { Replicas: Number(replicas) } }; }, { registryAuthFrom: 'spec' });
     return `Scaling ${service.Spec.Name} to ${replicas}.`;
   },
 });
 
-/**
- * @param {Api.Service} service
- * @returns {Action}
- */
-const updateImage = (service) => ({
+/** @param {Api.Service} service */
+const replacement = (service) => h('p', {}, `Replaces ${taskCount(service)}, ${describeUpdatePolicy(service)}.`);
+
+/** @param {Api.Service} service */
+const updateImage = (service) => commandAction({
   ...describe(service, 'Update image', 'update'),
   subject: `of ${service.Spec.Name}`,
-  fields: [{ name: 'image', label: 'Image', value: imageOf(service.Spec) }],
-  validate: ({ image }) => !/^\S+$/.test(image) && 'Enter an image name without spaces, such as nginx:1.29.',
-  preview: ({ image }) => h('p', {}, image === imageOf(service.Spec)
-    ? `The service already runs ${image}. The tag is resolved again: if the registry has a newer image, all tasks are updated to it.`
-    : `Updates ${taskCount(service)} to ${image}, ${describeUpdatePolicy(service)}.`),
-  command: ({ image }) => `skep service update --image ${shellQuote(image)} ${service.Spec.Name}`,
-  run: async ({ image }) => {
-    const pinned = await pinImage(image);
-    await updateService(service.ID, (spec) => { spec.TaskTemplate.ContainerSpec = { ...spec.TaskTemplate.ContainerSpec, Image: pinned }; });
-    return `Updating ${service.Spec.Name} to ${image}.`;
-  },
+  fields: [imageField(service)],
+  validate: ({ image }) => invalidImage(image),
+  intro: ({ image }) => image !== imageField(service).value && replacement(service),
+  commands: ({ image }) => [['service', 'update', '--image', image, service.Spec.Name]],
 });
 
-/**
- * @param {Api.Service} service
- * @returns {Action}
- */
-const rollBack = (service) => ({
-  ...describe(service, 'Roll back', 'rollback'),
-  preview: () => {
-    const [image, previousImage] = [service.Spec, service.PreviousSpec].map(imageOf);
-    const [replicas, previousReplicas] = [service.Spec, service.PreviousSpec].map((spec) => spec?.Mode.Replicated?.Replicas);
-    return [
-      h('p', {}, 'Reverts the last change to the service.'),
-      image !== previousImage && h('p', {}, `The image changes from ${image} to ${previousImage}.`),
-      replicas !== previousReplicas && h('p', {}, `The number of replicas changes from ${replicas} to ${previousReplicas}.`),
-    ];
-  },
-  command: () => `skep service rollback ${service.Spec.Name}`,
-  run: async () => {
-    await updateService(service.ID, () => {}, { rollback: 'previous' });
-    return `Rolling back ${service.Spec.Name}.`;
-  },
-});
+/** @param {Api.Service} service */
+export const rollBackService = (service) =>
+  commandAction({ ...describe(service, 'Roll back', 'rollback'), commands: () => [['service', 'rollback', service.Spec.Name]] });
 
-/**
- * @param {Api.Service} service
- * @returns {Action}
- */
-const restart = (service) => ({
+/** @param {Api.Service} service */
+const restart = (service) => commandAction({
   ...describe(service, 'Restart', 'update'),
-  preview: () => h('p', {}, `Replaces ${taskCount(service)}, ${describeUpdatePolicy(service)}.`),
-  command: () => `skep restart ${service.Spec.Name}`,
-  run: async () => {
-    await updateService(service.ID, (spec) => { spec.TaskTemplate.ForceUpdate = (spec.TaskTemplate.ForceUpdate ?? 0) + 1; });
-    return `Restarting ${service.Spec.Name}.`;
-  },
+  intro: () => replacement(service),
+  // A Docker Engine has none of the routes under /skep/.
+  commands: () => [[...(isUnsupported(currentUser().error) ? ['service', 'update', '--force'] : ['restart']), service.Spec.Name]],
 });
 
-/**
- * @param {Api.Service} service
- * @returns {Action}
- */
-const stop = (service) => ({
+/** @param {Api.Service} service */
+const stop = (service) => commandAction({
   ...describe(service, 'Stop', 'update'),
-  preview: () => h('p', {}, `Stops ${taskCount(service)}. The service keeps its data, and stays stopped until you start it.`),
-  command: () => `skep stop ${service.Spec.Name}`,
-  run: async () => {
-    await post(`skep/services/${service.ID}/stop`, {});
-    return `Stopping ${service.Spec.Name}.`;
-  },
+  intro: () => h('p', {}, 'The service keeps its data, and stays stopped until you start it.'),
+  commands: () => [['stop', service.Spec.Name]],
 });
+
+/** @param {Api.Service} service */
+const start = (service) => commandAction({ ...describe(service, 'Start', 'update'), commands: () => [['start', service.Spec.Name]] });
 
 /**
  * @param {Api.Service} service
  * @returns {Action}
  */
-const start = (service) => ({
-  ...describe(service, 'Start', 'update'),
-  preview: () => h('p', {}, 'Starts the service with its current settings.'),
-  command: () => `skep start ${service.Spec.Name}`,
-  run: async () => {
-    await post(`skep/services/${service.ID}/start`, {});
-    return `Starting ${service.Spec.Name}.`;
-  },
-});
-
-/**
- * @param {Api.Service} service
- * @returns {Action}
- */
-const remove = (service) => ({
+export const removeService = (service) => ({
   ...describe(service, 'Remove', 'rm'),
   destructive: true,
   preview: () => h('p', {}, `Stops ${taskCount(service)} and removes the service. Named volumes are kept.`),
@@ -172,10 +112,10 @@ const remove = (service) => ({
 export const serviceActions = (service) => [
   service.Spec.Mode.Replicated && scale(service, service.Spec.Mode.Replicated.Replicas ?? 1),
   service.Spec.TaskTemplate.ContainerSpec && updateImage(service),
-  service.PreviousSpec && rollBack(service),
+  service.PreviousSpec && rollBackService(service),
   !isJob(service) && !service.Stopped && restart(service),
   service.Stopped ? start(service) : stop(service),
-  remove(service),
+  removeService(service),
 ];
 
 /** @param {{Spec?: {Labels?: Record<string, string>}}} object */

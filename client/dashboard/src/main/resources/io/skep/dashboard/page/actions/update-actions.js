@@ -2,25 +2,27 @@
 
 import { post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { shellQuote, shortImage } from '../lib/format.js';
+import { shellQuote } from '../lib/format.js';
+import { commandAction, flag } from './command-action.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
+
+export const SAFE_UPDATE = 'Ignores the window and the minimum age. '
+  + 'A stack with volumes stops while they are copied. If the new version does not become healthy, the old one returns with its data.';
 
 /**
  * @param {Api.WatchedService} service
  * @returns {Action}
  */
-export function installImage({ ID, Name, State }) {
+export function installImage({ Name, State }) {
   const retry = State === 'skipped';
-  return {
+  return commandAction({
     label: retry ? 'Retry' : 'Update',
     subject: Name,
     permission: `service update ${Name}`,
-    preview: () => h('p', {}, 'Installs the newest allowed image now, whatever the window and the minimum age. '
-      + 'A stack with volumes stops while they are copied. If the new version does not become healthy, the old one returns with its data.'),
-    command: () => `skep update run ${shellQuote(Name)}${retry ? ' --retry' : ''}`,
-    run: async () => `Updating ${Name} to ${shortImage((await post(`skep/updates/${ID}/run`, {}, { retry })).Image)}.`,
-  };
+    intro: () => h('p', {}, SAFE_UPDATE),
+    commands: () => [['update', 'run', Name, ...flag('--retry', retry)]],
+  });
 }
 
 /**

@@ -2,11 +2,12 @@
 
 import { call, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { capitalize, formatBytes, formatDateTime, shellQuote } from '../lib/format.js';
+import { formatBytes, formatDateTime, shellQuote } from '../lib/format.js';
 import { nodeName, nodeStatus, sortedNodes } from '../state/model.js';
 import { ADMIN_ONLY } from '../state/permissions.js';
-import { activeMove, backupStatus, restoreWarnings, snapshotsOf, volumeList, volumeSizes } from '../state/volumes.js';
-import { notice, whenLoaded } from '../ui/components.js';
+import { activeMove, backupStatus, snapshotsOf, volumeList, volumePath, volumeSizes } from '../state/volumes.js';
+import { notice } from '../ui/components.js';
+import { commandAction, option } from './command-action.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 
@@ -15,11 +16,15 @@ const NOT_PINNED = 'Only pinned volumes can be moved, and only pinned and shared
 /** @param {Api.Volume} volume */
 const pathOf = (volume) => /** @type {const} */ (`skep/volumes/${encodeURIComponent(volume.Name)}`);
 
-const activeNodes = () => sortedNodes().filter((node) => nodeStatus(node).tone === 'ok').map(({ ID }) => ({ value: ID, label: nodeName(ID) }));
+/** The value is a node's name, unless another node has that too. */
+export const nodeChoices = () => [...Map.groupBy(sortedNodes(), ({ ID }) => nodeName(ID))].flatMap(([label, nodes]) =>
+  nodes.map((node) => ({ node, value: nodes.length > 1 ? node.ID : label, label })));
+
+export const activeNodes = () => nodeChoices().filter(({ node }) => nodeStatus(node).tone === 'ok');
 
 const noRepository = () => {
   const { data } = backupStatus();
-  return data !== undefined && !data.Location && 'No backup repository is configured. See: skep backup configure';
+  return data !== undefined && !data.Location && 'No backup repository is configured. Set one up under Storage, Backups.';
 };
 
 /**
@@ -34,7 +39,7 @@ const companions = (volume) => (volumeList().data?.Volumes ?? []).filter((other)
  * @returns {Action}
  */
 function move(volume) {
-  const targets = () => activeNodes().filter((node) => node.value !== volume.NodeID);
+  const targets = () => activeNodes().filter(({ node }) => node.ID !== volume.NodeID).map(({ node, label }) => ({ value: node.ID, label }));
   return {
     label: 'Move',
     subject: volume.Name,
@@ -77,74 +82,54 @@ const cancelMove = (volume) => ({
 });
 
 /**
- * @param {Api.Volume} volume
- * @returns {Action}
+ * @param {string} subject
+ * @param {string[]} volumes none for all, with the registry and the cluster state
  */
-const backUp = (volume) => ({
-  label: 'Back up',
-  subject: volume.Name,
-  permission: ADMIN_ONLY,
-  unavailable: volume.Kind === 'local' ? NOT_PINNED : noRepository(),
-  preview: () => [
-    h('p', {}, `Adds a snapshot to ${backupStatus().data?.Location ?? 'the repository'}.`),
-    volume.Services.length > 0 &&
-      h('p', {}, `For the last pass, the tasks of ${volume.Services.join(', ')} are paused, unless the label io.skep.backup says otherwise.`),
-  ],
-  command: () => `skep backup run ${shellQuote(volume.Name)}`,
-  run: async () => {
-    // A step's failure is part of a successful response.
-    const { Steps: [step], Warnings } = await post('skep/backup/run', { Volumes: [volume.Name] });
-    if (step.Error) {
-      throw new Error(step.Error);
-    }
-    return [`Backed up ${volume.Name}.`, ...Warnings.map((warning) => `${capitalize(warning)}.`)].join(' ');
-  },
-});
+export const backUp = (subject, volumes) =>
+  commandAction({ label: 'Back up', subject, permission: ADMIN_ONLY, unavailable: noRepository(), commands: () => [['backup', 'run', ...volumes]] });
 
 /**
  * @param {Api.Volume} volume
- * @returns {Action}
+ * @returns {import('../ui/action-dialog.js').Field}
  */
-function restore(volume) {
-  const snapshots = () => snapshotsOf(volume.Name);
-  const targets = activeNodes();
-  return {
-    label: 'Restore',
-    subject: volume.Name,
-    permission: ADMIN_ONLY,
-    destructive: true,
-    unavailable: volume.Kind === 'local' ? NOT_PINNED : noRepository(),
-    fields: [
-      {
-        name: 'at',
-        label: 'Snapshot',
-        value: '',
-        options: () => [
-          { value: '', label: 'Latest' },
-          ...(snapshots().data ?? []).map(({ Snapshot, Time }) => ({ value: Time, label: `${formatDateTime(Time)} (${Snapshot})` })),
-        ],
-      },
-      { name: 'node', label: 'On node', value: (targets.find((node) => node.value === volume.NodeID) ?? targets[0])?.value ?? '', options: activeNodes },
-    ],
-    isReady: () => Boolean(snapshots().data?.length),
-    preview: ({ at, node }) => whenLoaded(snapshots(), ([latest]) => (latest ? [
-      h('p', {}, `Restores the snapshot of ${formatDateTime(at || latest.Time)} on ${nodeName(node)}.`),
-      volume.Services.length > 0 && notice('warning', `The tasks of ${volume.Services.join(', ')} restart on that data, without the changes since.`),
-      (snapshots().data?.find(({ Time }) => Time === at) ?? latest).Notes?.map((note) => notice('warning', capitalize(note))),
-      restoreWarnings(volume.Name, node).map((warning) => notice('warning', capitalize(warning))),
-      h('p', {}, 'The current data is kept as a copy until you remove it.'),
-    ] : notice('warning', 'The repository has no snapshot of this volume.'))),
-    command: ({ at, node }) => `skep volume restore ${shellQuote(volume.Name)}${at && ` --at ${at}`} --to ${shellQuote(nodeName(node))}`,
-    run: async ({ at, node }) => {
-      const restored = await post(`${pathOf(volume)}/restore`, { Node: node, At: at || undefined });
-      return [`Restored ${volume.Name} from snapshot ${restored.Snapshot}.`, ...restored.Warnings.map((warning) => `${capitalize(warning)}.`)].join(' ');
+const snapshotField = ({ Name }) => ({
+  name: `at-${Name}`,
+  label: 'Snapshot',
+  value: '',
+  when: ({ volume }) => volume === Name,
+  options: () => [
+    { value: '', label: 'Latest' },
+    ...(snapshotsOf(Name).data ?? []).map(({ Snapshot, Time }) => ({ value: Time, label: `${formatDateTime(Time)} (${Snapshot})` })),
+  ],
+});
+
+/**
+ * @param {string} subject
+ * @param {Api.Volume[]} volumes to choose one from
+ */
+export const restore = (subject, volumes) => commandAction({
+  label: 'Restore',
+  subject,
+  permission: ADMIN_ONLY,
+  destructive: true,
+  unavailable: noRepository(),
+  fields: [
+    {
+      name: 'volume',
+      label: 'Volume',
+      value: volumes[0].Name,
+      when: () => volumes.length > 1,
+      options: () => volumes.map((volume) => ({ value: volume.Name, label: `${volume.Name} (${volumePath(volume)})` })),
     },
-  };
-}
+    ...volumes.map(snapshotField),
+    { name: 'node', label: 'On node', value: '', options: () => [{ value: '', label: 'Its present node' }, ...activeNodes()] },
+  ],
+  commands: (values) => [['volume', 'restore', values.volume, ...option('--at', values[`at-${values.volume}`]), ...option('--to', values.node)]],
+});
 
 /** @param {Api.Volume} volume */
 export const volumeActions = (volume) => [
   volume.Kind !== 'shared' && (activeMove(volume) ? cancelMove(volume) : move(volume)),
-  backUp(volume),
-  restore(volume),
+  ...[backUp(volume.Name, [volume.Name]), restore(volume.Name, [volume])]
+    .map((action) => (volume.Kind === 'local' ? { ...action, unavailable: NOT_PINNED } : action)),
 ];

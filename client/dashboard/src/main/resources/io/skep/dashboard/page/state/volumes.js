@@ -56,14 +56,6 @@ export function snapshotsOf(name) {
 }
 
 /**
- * Returns why a volume's tasks could not run on a node that it is restored on.
- * @param {string} name
- * @param {string} node
- * @returns {string[]}
- */
-export const restoreWarnings = (name, node) => poll(`skep/volumes/${encodeURIComponent(name)}/restore`, { node }).data?.Warnings ?? [];
-
-/**
  * Returns the mount targets, after the path in the project or on the host as in a Compose file.
  * @param {Api.Volume} volume
  */

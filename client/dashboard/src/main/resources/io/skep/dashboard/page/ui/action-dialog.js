@@ -76,6 +76,13 @@ function fieldControl({ name, label, attributes, options, kind, help }, values, 
     help && h('p', { id: helpId, class: 'quiet help' }, help));
 }
 
+/**
+ * A line of a command's output. A row of three or more columns scrolls, because wrapping would mix them up.
+ * @param {string} text
+ * @param {number} key
+ */
+export const outputLine = (text, key) => h('div', { key, class: text.trim().split(/ {2,}/).length > 2 && 'tabular' }, text);
+
 onWidening((warnings) => new Promise((resolve) => {
   const dialog = document.body.appendChild(document.createElement('dialog'));
   render(dialog, [h('form', { method: 'dialog' },
@@ -162,7 +169,7 @@ export function openAction(action) {
       h('h2', { id: 'dialog-title' }, title),
       (progress.length === 0 || failure) && form(),
       progress.length > 0 && h('div', { class: 'output latest', role: 'log', 'aria-label': 'Progress', tabindex: 0 },
-        h('div', {}, progress.map(({ key, text }) => h('div', { key }, text)))),
+        h('div', {}, progress.map(({ key, text }) => outputLine(text, key)))),
       success && h('div', { role: 'status' }, notice('ok', success)),
       failure && notice('critical', failure),
       h('div', { class: 'actions' },

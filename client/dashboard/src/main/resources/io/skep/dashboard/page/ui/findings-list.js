@@ -2,13 +2,21 @@
 
 import { h } from '../lib/dom.js';
 import { capitalize } from '../lib/format.js';
+import { query } from '../lib/query.js';
 import { severityTone } from '../state/findings.js';
 import { code, commandLine, link, quiet } from './components.js';
 import { icon } from './icons.js';
 
-/** @param {Api.Hint[]} [hints] */
-export const hintList = (hints = []) => hints.map((hint) =>
-  h('div', { class: 'hint' }, h('p', {}, capitalize(hint.Text)), hint.Command && commandLine(hint.Command)));
+/** Loaded on demand, because the first page lists findings. */
+const fixes = () => query('fix-actions', () => import('../actions/fix-actions.js'), Infinity).data;
+
+/**
+ * @param {Api.Hint[]} [hints]
+ * @param {Api.Hint} [main] has its button elsewhere
+ */
+export const hintList = (hints = [], main = undefined) => hints.map((hint) => h('div', { class: 'hint' },
+  h('p', {}, capitalize(hint.Text)),
+  hint.Command && [commandLine(hint.Command), hint !== main && h('div', { class: 'finding-buttons' }, fixes()?.fixButton(hint))]));
 
 /**
  * @param {Api.Finding} finding
@@ -16,14 +24,15 @@ export const hintList = (hints = []) => hints.map((hint) =>
  */
 function findingItem({ Code, Severity, Kind, ObjectType, ID, Name, Message, Details = [], Hints = [] }, buttons) {
   const subject = Name && (ObjectType ? link(Name, ObjectType === 'device' ? 'availability' : ObjectType, ID || Name) : code(Name));
+  const main = Hints.length > 0 ? fixes()?.mainHint(Hints) : undefined;
   return h('li', { class: Severity === 'notice' ? 'neutral' : Severity },
     icon(severityTone(Severity)),
     h('div', {},
       h('p', {}, h('span', { class: 'visually-hidden' }, `${Severity}: `), subject && [h('b', {}, subject), ' '], Message,
         Code && Code !== 'unknown' && [' ', quiet(code(Code))]),
       Details.map((line) => h('p', { class: 'quiet' }, line)),
-      buttons,
-      Hints.length > 0 && h('details', { key: `${Kind} ${ID}` }, h('summary', {}, 'How to fix'), hintList(Hints))));
+      h('div', { class: 'finding-buttons' }, main && fixes()?.fixButton(main), buttons),
+      Hints.length > 0 && h('details', { key: `${Kind} ${ID}` }, h('summary', {}, 'How to fix'), hintList(Hints, main))));
 }
 
 /**

@@ -1,0 +1,5 @@
+/** Runs {@code skep} commands for the dashboard's actions, so that both have the same previews and progress. */
+@NullMarked
+package io.skep.dashboard.command;
+
+import org.jspecify.annotations.NullMarked;

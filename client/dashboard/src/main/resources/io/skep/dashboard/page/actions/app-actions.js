@@ -1,0 +1,152 @@
+// The actions on a whole app and on its data.
+
+import { h } from '../lib/dom.js';
+import { ADMIN_ONLY } from '../state/permissions.js';
+import { followedStacks } from '../state/updates.js';
+import { backupStatus, volumeList } from '../state/volumes.js';
+import { commandAction, flag, option } from './command-action.js';
+import { imageField, invalidImage, removeService, removeStack, rollBackService } from './service-actions.js';
+import { SAFE_UPDATE } from './update-actions.js';
+import { activeNodes, backUp, restore } from './volume-actions.js';
+
+/** @typedef {import('../ui/action-dialog.js').Action} Action */
+/** @typedef {import('../ui/action-dialog.js').Values} Values */
+/** @typedef {import('../state/apps.js').App} App */
+
+const METHODS = [
+  { value: '', label: 'As before, or else automatic' },
+  { value: 'auto', label: 'Automatic' },
+  { value: 'sync', label: 'Copy every write' },
+  { value: 'periodic', label: 'Copy periodically' },
+  { value: 'off', label: 'End the protection' },
+];
+
+/**
+ * @param {App} app
+ * @param {string} label
+ */
+const forOperator = ({ name, isStack }, label) => ({ label, subject: name, permission: `${isStack ? 'stack deploy' : 'service update'} ${name}` });
+
+/**
+ * @param {App} app
+ * @param {string} label
+ */
+const forAdmin = ({ name }, label) => ({ label, subject: name, permission: ADMIN_ONLY });
+
+/**
+ * @param {App} app
+ * @param {string} label
+ * @param {'start' | 'stop' | 'restart'} verb
+ */
+const lifecycle = (app, label, verb) => commandAction({
+  ...forOperator(app, label),
+  intro: () => verb === 'stop' && h('p', {}, 'The app keeps its data, and stays stopped until you start it.'),
+  commands: () => [[verb, ...flag('-p', app.isStack), app.name]],
+});
+
+/** @param {App} app */
+function update(app) {
+  const watched = app.summary?.Images ?? [];
+  const services = app.services.filter(({ Spec }) => Spec.TaskTemplate.ContainerSpec);
+  const choices = [
+    ...(watched.length > 0 ? [{ value: '', label: 'The newest allowed images' }] : []),
+    ...services.map(({ Spec }) => Spec.Name).sort().map((name) => ({ value: name, label: `Another image for ${name}` })),
+  ];
+  return choices.length > 0 && commandAction({
+    ...forOperator(app, 'Update'),
+    fields: [
+      { name: 'service', label: 'Install', value: choices[0].value, options: () => choices, when: () => choices.length > 1 },
+      ...services.map((each) => ({ ...imageField(each), name: `image-${each.Spec.Name}`, when: (/** @type {Values} */ { service }) => service === each.Spec.Name })),
+      { name: 'retry', label: 'Retry an image that has failed', kind: 'checkbox', value: '', when: ({ service }) => !service && watched.some(({ State }) => State === 'skipped') },
+    ],
+    validate: (values) => values.service !== '' && invalidImage(values[`image-${values.service}`]),
+    intro: ({ service }) => h('p', {}, service ? 'Makes no copy of the data first. A deployment from git or a directory sets its own image again.' : SAFE_UPDATE),
+    commands: (values) => [values.service
+      ? ['service', 'update', '--image', values[`image-${values.service}`], values.service]
+      : ['update', 'run', ...watched.map(({ Name }) => Name), ...flag('--retry', values.retry)]],
+  });
+}
+
+/**
+ * @param {App} app
+ * @param {string} number of a deployment; empty to undo the last one
+ */
+const rollBack = (app, number) => commandAction({
+  ...forOperator(app, 'Roll back'),
+  fields: [{ name: 'data', label: 'Also restore the data', kind: 'checkbox', value: '' }],
+  commands: ({ data }) => [['stack', 'rollback', app.key, ...option('--to', number), ...flag('--data', data)]],
+});
+
+/**
+ * @param {App} app
+ * @param {Api.StackUpdate} deployment from its history
+ * @returns {Action | false}
+ */
+export const rollBackTo = (app, { Number, CanReturn }) => Boolean(CanReturn) &&
+  { ...rollBack(app, String(Number)), label: `Roll back to ${Number}`, subject: `(${app.name})`, confirmLabel: 'Roll back' };
+
+/**
+ * @param {App} app
+ * @returns {(Action | false | undefined)[]}
+ */
+export function appActions(app) {
+  const { name, isStack, services } = app;
+  const runs = services.some((service) => !service.Stopped);
+  return services.length === 0 ? [] : [
+    services.some((service) => service.Stopped) && lifecycle(app, 'Start', 'start'),
+    runs && lifecycle(app, 'Stop', 'stop'),
+    runs && lifecycle(app, 'Restart', 'restart'),
+    update(app),
+    isStack ? rollBack(app, '') : services[0].PreviousSpec && rollBackService(services[0]),
+    isStack ? removeStack(name, services, Boolean(followedStacks().data?.some(({ Name }) => Name === name))) : removeService(services[0]),
+  ];
+}
+
+/** @param {Values} values */
+const mayBePeriodic = ({ method }) => method !== 'off' && method !== 'sync';
+
+/** @param {App} app */
+const protect = (app) => commandAction({
+  ...forAdmin(app, 'Protect'),
+  confirmLabel: 'Apply',
+  fields: [
+    { name: 'method', label: 'Method', value: '', options: () => METHODS },
+    { name: 'standby', label: 'Standby node', value: '', options: () => [METHODS[0], ...activeNodes()], when: ({ method }) => method !== 'off' },
+    { name: 'every', label: 'Time between periodic copies', value: '', help: 'Optional, such as 5m.', when: mayBePeriodic },
+    { name: 'loss', label: 'Accepted loss', value: '', help: 'Optional, such as 30m. A periodic copy of at most this age takes over unattended.', when: mayBePeriodic },
+  ],
+  commands: (values) => [['stack', 'protect', app.name,
+    ...(values.method === 'off' ? ['--off'] : [...option('--method', values.method), ...option('--standby', values.standby)]),
+    ...(mayBePeriodic(values) ? [...option('--every', values.every), ...option('--accept-loss', values.loss)] : [])]],
+});
+
+/** @param {App} app */
+const failOver = (app) => commandAction({
+  ...forAdmin(app, 'Fail over'),
+  destructive: true,
+  fields: [{ name: 'off', label: 'The lost node is switched off', kind: 'checkbox', value: '', help: 'Needed only if the cluster cannot stop its tasks.' }],
+  commands: ({ off }) => [['stack', 'failover', app.name, ...flag('--node-is-off', off)]],
+});
+
+/** @param {App} app */
+const failBack = (app) => commandAction({ ...forAdmin(app, 'Fail back'), commands: () => [['stack', 'failback', app.name]] });
+
+/**
+ * @param {App} app
+ * @returns {(Action | false)[]}
+ */
+export function dataActions(app) {
+  const names = new Set(app.services.map(({ Spec }) => Spec.Name));
+  const volumes = (volumeList().data?.Volumes ?? []).filter(({ Kind, Services }) => Kind !== 'local' && Services.some((name) => names.has(name)));
+  const status = backupStatus().data;
+  // Labels exclude some volumes from backups.
+  const backedUp = volumes.map(({ Name }) => Name).filter((name) => !status?.Location || status.Steps.some(({ Name }) => Name === `volume ${name}`));
+  const isStack = app.isStack && names.size > 0;
+  return [
+    backedUp.length > 0 && backUp(app.name, backedUp),
+    volumes.length > 0 && restore(app.name, volumes),
+    isStack && protect(app),
+    isStack && volumes.some(({ Replication }) => Replication?.Method === 'periodic') && failOver(app),
+    isStack && volumes.some(({ Replication }) => Replication?.Periodic?.Home) && failBack(app),
+  ];
+}

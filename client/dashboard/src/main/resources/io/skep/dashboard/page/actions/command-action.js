@@ -1,0 +1,89 @@
+// An action that is a skep command: the preview is its dry run, and the progress its output.
+
+import { previewCommands, runCommands } from '../lib/commands.js';
+import { h } from '../lib/dom.js';
+import { shellQuote } from '../lib/format.js';
+import { delay, redraw } from '../lib/redraw.js';
+import { outputLine } from '../ui/action-dialog.js';
+import { notice, whenLoaded } from '../ui/components.js';
+
+/** @typedef {import('../ui/action-dialog.js').Action} Action */
+/** @typedef {import('../ui/action-dialog.js').Values} Values */
+/** @typedef {import('../lib/commands.js').Plan} Plan */
+
+/**
+ * @typedef {object} CommandSource
+ * @property {(values: Values) => import('../lib/commands.js').Commands} commands
+ * @property {(values: Values) => import('../lib/dom.js').Child} [intro] precedes the preview
+ */
+
+const TYPING_PAUSE_MILLIS = 300;
+
+/**
+ * Returns the arguments for an option, or none if its field is empty.
+ * @param {string} name
+ * @param {string} value
+ */
+export const option = (name, value) => (value ? [name, value] : []);
+
+/**
+ * @param {string} name
+ * @param {string | boolean} isSet
+ */
+export const flag = (name, isSet) => (isSet ? [name] : []);
+
+/** @param {Plan} plan */
+const showPlan = ({ Lines, Losses }) => [
+  Losses.map((loss) => notice('warning', loss)),
+  Lines.length > 0 && h('div', { class: 'output', role: 'group', 'aria-label': 'Preview', tabindex: 0 }, h('div', {}, Lines.map(outputLine))),
+];
+
+/**
+ * @param {Omit<Action, 'preview' | 'command' | 'run' | 'isReady' | 'onOpen' | 'losesData'> & CommandSource} source
+ * @returns {Action}
+ */
+export function commandAction({ commands, intro, ...action }) {
+  /** @param {Values} values */
+  const command = (values) => commands(values).map((words) => ['skep', ...words.map(shellQuote)].join(' ')).join('\n');
+  /** @type {import('../lib/query.js').Result<Plan> & {command?: string}} */
+  let latest = {};
+
+  /**
+   * A plan is not polled, so it cannot change just as the user confirms it.
+   * @param {Values} values
+   */
+  function planFor(values) {
+    if (latest.command !== command(values)) {
+      const pause = latest.command ? TYPING_PAUSE_MILLIS : 0;
+      const planned = commands(values);
+      const entry = { command: command(values) };
+      latest = entry;
+      delay(pause).then(async () => {
+        if (latest === entry) {
+          Object.assign(entry, await previewCommands(planned).then((data) => ({ data }), (error) => ({ error })));
+          redraw();
+        }
+      });
+    }
+    return latest;
+  }
+
+  return {
+    ...action,
+    command,
+    onOpen: () => { latest = {}; },
+    isReady: (values) => Boolean(planFor(values).data),
+    losesData: () => Boolean(latest.data?.Losses.length),
+    preview: (values) => h('div', { class: 'prose command-preview' }, intro?.(values), whenLoaded(planFor(values), showPlan)),
+    run: async (values, report) => {
+      report(`$ ${command(values)}`);
+      try {
+        await runCommands(commands(values), planFor(values).data?.Fingerprint ?? '', report);
+      } catch (error) {
+        latest = {};
+        throw error;
+      }
+      return `${`${action.label} ${action.subject}`.trim()}: Done.`;
+    },
+  };
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.dashboard.command;
+
+import org.jspecify.annotations.NullMarked;

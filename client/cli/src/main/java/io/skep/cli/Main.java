@@ -121,7 +121,7 @@ public final class Main implements Runnable {
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
                 // An argument such as @data.json belongs to the command in the container.
-                .setExpandAtFiles(!Set.of("exec", "run", "cp", "compose").contains(selected))
+                .setExpandAtFiles(raw.isLocal() && !Set.of("exec", "run", "cp", "compose").contains(selected))
 
                 // A context may be named "backup" or "cluster".
                 .setAllowSubcommandsAsOptionParameters(true)
@@ -186,7 +186,7 @@ public final class Main implements Runnable {
         all.put("update", () -> ImageUpdateCommand.commandLine(terminal));
         all.put("volume", () -> VolumeCommand.commandLine(terminal));
         all.put("why", () -> new CommandLine(new WhyCommand(terminal, ProjectOptions::reference)));
-        all.put("dashboard", () -> DashboardCommand.commandLine(terminal, System.in));
+        all.put("dashboard", () -> DashboardCommand.commandLine(terminal, System.in, new DashboardInterpreter()));
         all.put("up", () -> ofScript("Start a local multi-node cluster on this host.", "sudo skep up"));
         all.put("down", () -> ofScript("Remove the local cluster and all its data.", "sudo skep down"));
         return all;

@@ -1,5 +1,6 @@
 package io.skep.api.swarm;
 
+import io.skep.manager.DryRun;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.WideningGuard;
@@ -76,6 +77,7 @@ public final class StackUpdateEndpoints {
                 call -> history(call.path("name"), call.strictQuery().quick()));
         // A path of its own, because earlier releases would ignore its fields and restore the data.
         router.add(DeploymentRoutes.ROLL_BACK, InputMode.WHOLE, this::rollBack);
+router.add(DeploymentRoutes.PREVIEW_ROLLBACK, call -> previewRollback(call.raw(), call.strictQuery()));
         router.add(
                 DeploymentRoutes.ROLL_BACK_DATA,
                 InputMode.WHOLE,
@@ -225,7 +227,21 @@ public final class StackUpdateEndpoints {
         return submit(call, request, in.timeoutSeconds());
     }
 
-    private Reply submit(TypedCall<?, ?, StackDeployment> call, RollBack.Builder request, long timeoutSeconds) {
+    private List<StackDeployment> previewRollback(Call call, StackRollbackRequest.Query query) {
+Command.Builder command = Command.newBuilder();
+RollBack.Builder request = change(call, command).getRollBackBuilder().setSpecsOnly(!query.data());
+if (!query.to().matches("[0-9]{0,18}")) {
+throw new ApiException(400, "invalid value for to: expected the number of a deployment");
+} else if (!query.to().isEmpty()) {
+request.setTo(Long.parseLong(query.to()));
+}
+DryRun run = clusterProvider.cluster().dryRun(clusterProvider.cluster().now());
+String id = run.execute(command.build()).getId();
+ClusterState state = run.state();
+return id.isEmpty() ? List.of() : List.of(describe(state, Lookups.require(state, Kind.STACK_UPDATE, id), null, null));
+}
+
+private Reply submit(TypedCall<?, ?, StackDeployment> call, RollBack.Builder request, long timeoutSeconds) {
         request.getTimeoutBuilder().setSeconds(timeoutSeconds);
         String id = WideningGuard.execute(
                         clusterProvider,

@@ -21,10 +21,12 @@ final class DashboardInterpreter implements CommandInterpreter {
     @Override
     public List<String> description(List<String> arguments) {
         CommandLine command = subcommand(arguments);
-        List<String> paragraphs = new ArrayList<>(List.of(command.getCommandSpec().usageMessage().description()));
+        List<String> paragraphs =
+                new ArrayList<>(List.of(command.getCommandSpec().usageMessage().description()));
         command.getCommandSpec().options().stream()
                 .filter(option -> arguments.contains(option.longestName()))
-                .forEach(option -> paragraphs.add(option.longestName() + ": " + String.join(" ", option.description())));
+                .forEach(
+                        option -> paragraphs.add(option.longestName() + ": " + String.join(" ", option.description())));
         return paragraphs;
     }
 

@@ -121,7 +121,8 @@ public final class Main implements Runnable {
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
                 // An argument such as @data.json belongs to the command in the container.
-                .setExpandAtFiles(raw.isLocal() && !Set.of("exec", "run", "cp", "compose").contains(selected))
+                .setExpandAtFiles(
+                        raw.isLocal() && !Set.of("exec", "run", "cp", "compose").contains(selected))
 
                 // A context may be named "backup" or "cluster".
                 .setAllowSubcommandsAsOptionParameters(true)

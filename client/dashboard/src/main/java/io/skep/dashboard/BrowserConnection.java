@@ -1,15 +1,12 @@
 package io.skep.dashboard;
 
-import io.netty.handler.codec.http.DefaultHttpContent;
-import io.skep.http.JsonText;
-import java.util.Map;
-import io.skep.dashboard.command.CommandRequests;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
@@ -27,16 +24,19 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.skep.apitypes.WideningHeader;
+import io.skep.dashboard.command.CommandRequests;
 import io.skep.dashboard.stack.ComposeHandler;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiStatusException;
 import io.skep.http.EngineConnection;
 import io.skep.http.HeapChannels;
+import io.skep.http.JsonText;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -71,7 +71,7 @@ final class BrowserConnection implements Runnable {
 
     private final Socket browser;
     private final BrowserPolicy guard;
-private final CommandRequests commands;
+    private final CommandRequests commands;
     private final BlockingQueue<Optional<FullHttpRequest>> requests = new ArrayBlockingQueue<>(8);
     private final EmbeddedChannel answers = HeapChannels.of(new HttpResponseEncoder());
     private final TerminalWebSocket frames;
@@ -82,7 +82,7 @@ private final CommandRequests commands;
     BrowserConnection(Socket browser, BrowserPolicy guard, CommandRequests commands) {
         this.browser = browser;
         this.guard = guard;
-this.commands = commands;
+        this.commands = commands;
         this.frames = new TerminalWebSocket(browser);
     }
 
@@ -221,8 +221,9 @@ this.commands = commands;
             }
             case BrowserPolicy.Compose(String operation, EngineConnection.Dialer dialer) ->
                 send(compose(new ComposeHandler(dialer), operation, request));
-            case BrowserPolicy.Commands(String operation, EngineConnection.Dialer dialer) -> serveCommands(operation, dialer, request);
-case BrowserPolicy.Api(String uri, EngineConnectionPool engine) -> {
+            case BrowserPolicy.Commands(String operation, EngineConnection.Dialer dialer) ->
+                serveCommands(operation, dialer, request);
+            case BrowserPolicy.Api(String uri, EngineConnectionPool engine) -> {
                 return proxy(request, uri, engine);
             }
         }
@@ -253,26 +254,31 @@ case BrowserPolicy.Api(String uri, EngineConnectionPool engine) -> {
         return response;
     }
 
-    private void serveCommands(String operation, EngineConnection.Dialer dialer, FullHttpRequest request) throws IOException, InterruptedException {
-HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
-head.headers().set(HttpHeaderNames.CONTENT_TYPE, "application/x-ndjson").set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED).set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DATA_POLICY);
-send(head);
-commands.handle(operation, ByteBufUtil.getBytes(request.content()), dialer, this::sendEvent);
-write(LastHttpContent.EMPTY_LAST_CONTENT);
-}
+    private void serveCommands(String operation, EngineConnection.Dialer dialer, FullHttpRequest request)
+            throws IOException, InterruptedException {
+        HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+        head.headers()
+                .set(HttpHeaderNames.CONTENT_TYPE, "application/x-ndjson")
+                .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED)
+                .set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DATA_POLICY);
+        send(head);
+        commands.handle(operation, ByteBufUtil.getBytes(request.content()), dialer, this::sendEvent);
+        write(LastHttpContent.EMPTY_LAST_CONTENT);
+    }
 
-/** A command continues without its browser, so that a phone that goes to sleep leaves no app half stopped. */
-private void sendEvent(Map<String, ?> event) {
-synchronized (answers) {
-try {
-write(new DefaultHttpContent(Unpooled.wrappedBuffer((JsonText.compact(event) + "\n").getBytes(StandardCharsets.UTF_8))));
-} catch (IOException _) {
-answers.releaseOutbound();
-}
-}
-}
+    /** A command continues without its browser, so that a phone that goes to sleep leaves no app half stopped. */
+    private void sendEvent(Map<String, ?> event) {
+        synchronized (answers) {
+            try {
+                write(new DefaultHttpContent(
+                        Unpooled.wrappedBuffer((JsonText.compact(event) + "\n").getBytes(StandardCharsets.UTF_8))));
+            } catch (IOException _) {
+                answers.releaseOutbound();
+            }
+        }
+    }
 
-private static FullHttpResponse text(int status, String text) {
+    private static FullHttpResponse text(int status, String text) {
         return page(status, "text/plain; charset=utf-8", text.getBytes(StandardCharsets.UTF_8));
     }
 

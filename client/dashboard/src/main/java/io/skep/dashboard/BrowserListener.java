@@ -17,18 +17,20 @@ final class BrowserListener implements AutoCloseable {
 
     private final ServerSocket listener;
     private final BrowserPolicy policy;
-private final CommandRequests commands;
+    private final CommandRequests commands;
     private final Semaphore permits;
     private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
 
-    private BrowserListener(ServerSocket listener, BrowserPolicy policy, CommandInterpreter interpreter, int connectionsMax) {
+    private BrowserListener(
+            ServerSocket listener, BrowserPolicy policy, CommandInterpreter interpreter, int connectionsMax) {
         this.listener = listener;
         this.policy = policy;
-this.commands = new CommandRequests(interpreter);
+        this.commands = new CommandRequests(interpreter);
         this.permits = new Semaphore(connectionsMax);
     }
 
-    static BrowserListener start(ServerSocket socket, BrowserPolicy policy, CommandInterpreter interpreter, int connectionsMax) {
+    static BrowserListener start(
+            ServerSocket socket, BrowserPolicy policy, CommandInterpreter interpreter, int connectionsMax) {
         BrowserListener started = new BrowserListener(socket, policy, interpreter, connectionsMax);
         Thread.ofPlatform().name("dashboard").daemon().start(started::accept);
         return started;

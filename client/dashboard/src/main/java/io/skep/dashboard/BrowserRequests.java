@@ -66,9 +66,9 @@ final class BrowserRequests {
             return new BrowserPolicy.Compose(path.substring(COMPOSE.length()), engine.dialer());
         }
         if (path.startsWith(COMMANDS) && request.method().equals(HttpMethod.POST)) {
-return new BrowserPolicy.Commands(path.substring(COMMANDS.length()), engine.dialer());
-}
-return reads(request)
+            return new BrowserPolicy.Commands(path.substring(COMMANDS.length()), engine.dialer());
+        }
+        return reads(request)
                 ? new BrowserPolicy.File(path.substring(1).replaceFirst("^login\\.html\\?.*", "login.html"))
                 : new BrowserPolicy.Denied(405, "");
     }

@@ -28,7 +28,8 @@ public final class DashboardServer implements AutoCloseable {
     }
 
     /** Listens on a loopback port; 0 selects a free one. */
-    public static DashboardServer start(int port, EngineConnection.Dialer dialer, CommandInterpreter interpreter) throws IOException {
+    public static DashboardServer start(int port, EngineConnection.Dialer dialer, CommandInterpreter interpreter)
+            throws IOException {
         ServerSocket listener = new ServerSocket(port, CONNECTIONS_MAX, InetAddress.ofLiteral("127.0.0.1"));
         return new DashboardServer(listener, dialer, interpreter);
     }

@@ -2,12 +2,12 @@ package io.skep.dashboard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.certs.CredentialException;
 import io.skep.certs.api.PinnedCertificate;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.JsonView;
+import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.http.SocketEngineConnection;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -46,7 +46,8 @@ public final class HostedDashboard {
             var _ = start(
                     new InetSocketAddress(port),
                     material,
-                    new SessionAuthenticator(settings.text("Origin"), () -> SocketEngineConnection.open(socket)), interpreter);
+                    new SessionAuthenticator(settings.text("Origin"), () -> SocketEngineConnection.open(socket)),
+                    interpreter);
         } catch (IOException | CredentialException | GeneralSecurityException e) {
             System.out.println("failed to listen on port " + port + ": " + e.getMessage());
             return;
@@ -55,7 +56,8 @@ public final class HostedDashboard {
         input.transferTo(Writer.nullWriter());
     }
 
-    static BrowserListener start(InetSocketAddress address, TlsMaterial material, BrowserPolicy policy, CommandInterpreter interpreter)
+    static BrowserListener start(
+            InetSocketAddress address, TlsMaterial material, BrowserPolicy policy, CommandInterpreter interpreter)
             throws IOException, GeneralSecurityException {
         TlsIdentity identity = TlsIdentity.ofNode(material, InstantSource.system());
         SSLContext context = SSLContext.getInstance("TLS");

@@ -2,11 +2,11 @@ package io.skep.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.dashboard.command.ScriptedInterpreter;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
+import io.skep.dashboard.command.ScriptedInterpreter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
@@ -105,13 +105,21 @@ class DashboardServerTest {
     }
 
     @Test
-void streamsTheOutputOfACommand() throws IOException {
-String body = "{\"Commands\": [[\"stop\", \"web\"]]}";
-assertThat(ask("POST " + basePath + "commands/preview HTTP/1.1", "Host: " + host, "Cookie: " + cookie, "Origin: http://" + host, "Content-Length: " + (body.length() + 4), "", body))
-.containsSubsequence("200 OK", "{\"Line\":\"stop web --dry-run\"}\n", "\"Errors\":[]").endsWith("\r\n0\r\n\r\n");
-}
+    void streamsTheOutputOfACommand() throws IOException {
+        String body = "{\"Commands\": [[\"stop\", \"web\"]]}";
+        assertThat(ask(
+                        "POST " + basePath + "commands/preview HTTP/1.1",
+                        "Host: " + host,
+                        "Cookie: " + cookie,
+                        "Origin: http://" + host,
+                        "Content-Length: " + (body.length() + 4),
+                        "",
+                        body))
+                .containsSubsequence("200 OK", "{\"Line\":\"stop web --dry-run\"}\n", "\"Errors\":[]")
+                .endsWith("\r\n0\r\n\r\n");
+    }
 
-@Test
+    @Test
     void loginUrlIsSingleUseAndReplacedByNext() throws IOException {
         assertThat(ask("GET " + address.getPath() + " HTTP/1.1", "Host: " + host))
                 .startsWith("HTTP/1.1 403")
@@ -149,8 +157,8 @@ assertThat(ask("POST " + basePath + "commands/preview HTTP/1.1", "Host: " + host
                 "POST " + basePath + "compose/deploy HTTP/1.1", name, "Origin: http://" + host, "Content-Length: 0");
         getsNothing("PUT " + basePath + "api/v1.44/x HTTP/1.1", name, session);
         getsNothing("POST " + basePath + "commands/run HTTP/1.1", name, session, "Content-Length: 0");
-getsNothing("POST " + basePath + "commands/run HTTP/1.1", name, "Origin: http://" + host, "Content-Length: 0");
-getsNothing("PATCH " + basePath + "api/v1.44/x HTTP/1.1", name, session, "Origin: http://" + host);
+        getsNothing("POST " + basePath + "commands/run HTTP/1.1", name, "Origin: http://" + host, "Content-Length: 0");
+        getsNothing("PATCH " + basePath + "api/v1.44/x HTTP/1.1", name, session, "Origin: http://" + host);
         getsNothing(
                 "GET " + basePath + "api/v1.44/exec/1/start HTTP/1.1",
                 name,

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.dashboard.command.ScriptedInterpreter;
 import io.skep.certs.api.PinnedCertificate;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.dashboard.command.ScriptedInterpreter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -47,7 +47,8 @@ class HostedDashboardTest {
         listener = HostedDashboard.start(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 server.trusting(client.certificatePem()),
-                new SessionAuthenticator("https://skep.home", engine), ScriptedInterpreter.ECHO);
+                new SessionAuthenticator("https://skep.home", engine),
+                ScriptedInterpreter.ECHO);
     }
 
     @AfterEach

@@ -1,9 +1,8 @@
 package io.skep.apitypes.backup;
 
 import io.skep.apitypes.json.OmitEmpty;
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The effects of restoring a volume on a node.
@@ -14,7 +13,12 @@ import java.util.List;
  * @param backup the snapshot that {@code at} selects
  * @param error why it selects none
  */
-public record VolumeRestorePreview(boolean hasCopy, List<String> warnings, String node, BackupSnapshots.@Nullable Snapshot backup, @OmitEmpty String error) {
+public record VolumeRestorePreview(
+        boolean hasCopy,
+        List<String> warnings,
+        String node,
+        BackupSnapshots.@Nullable Snapshot backup,
+        @OmitEmpty String error) {
     /**
      * The target of a restore.
      *

@@ -38,11 +38,16 @@ public final class DeploymentRoutes {
             .returns(StackDeployment.class)
             .withStatus(201, 200);
 
-    /** Shows the rollback that {@code rollbacks} would start, or fails as that would. The list is empty if nothing would change. */
-public static final ApiRoute<StackRollbackRequest.Query, None, List<StackDeployment>> PREVIEW_ROLLBACK = ApiRoute.of("GET", "/skep/stacks/{name}/rollbacks/preview")
-.withQuery(StackRollbackRequest.Query.class).returnsList(StackDeployment.class);
+    /**
+     * Shows the rollback that {@code rollbacks} would start, or fails as that would. The list is empty if nothing would
+     * change.
+     */
+    public static final ApiRoute<StackRollbackRequest.Query, None, List<StackDeployment>> PREVIEW_ROLLBACK =
+            ApiRoute.of("GET", "/skep/stacks/{name}/rollbacks/preview")
+                    .withQuery(StackRollbackRequest.Query.class)
+                    .returnsList(StackDeployment.class);
 
-/**
+    /**
      * Undoes the last safe update, with its data. It equals {@code rollbacks} with {@code Data} and without {@code To},
      * and also exists on 0.3.0.
      */

@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 public record StackRollbackRequest(
         @Nullable Long to, boolean data, Map<String, String> registryAuths, long timeoutSeconds) {
     /**
- * The rollback to preview.
- *
- * @param to the number of the deployment to return to; if omitted, the last one is undone
- * @param data whether to restore the copy of the data too
- */
-public record Query(String to, boolean data) {}
+     * The rollback to preview.
+     *
+     * @param to the number of the deployment to return to; if omitted, the last one is undone
+     * @param data whether to restore the copy of the data too
+     */
+    public record Query(String to, boolean data) {}
 
-/** Omits the secrets. */
+    /** Omits the secrets. */
     @Override
     public String toString() {
         return "StackRollbackRequest";

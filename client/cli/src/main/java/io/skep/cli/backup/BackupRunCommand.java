@@ -2,9 +2,7 @@ package io.skep.cli.backup;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
-import io.skep.common.label.SkepLabel;
 import io.skep.apitypes.backup.BackupOverview;
-import picocli.CommandLine.Option;
 import io.skep.apitypes.backup.BackupRoutes;
 import io.skep.apitypes.backup.BackupRunReport;
 import io.skep.cli.command.CommandContext;
@@ -13,6 +11,7 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.volume.VolumeNames;
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +19,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code skep backup run}: backs up to the repository now. */
@@ -42,35 +42,41 @@ final class BackupRunCommand implements Callable<Integer> {
     private List<String> volumes = new ArrayList<>();
 
     @Option(names = "--dry-run", description = "Show the steps and the repository, and back up nothing")
-private boolean dryRun;
+    private boolean dryRun;
 
-BackupRunCommand(CommandContext terminal) {
+    BackupRunCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
     private void preview() throws IOException {
-if (format.isJson()) {
-throw new IOException("--dry-run prints only text; use skep backup status --format json");
-}
-BackupOverview status = daemon.api().call(BackupRoutes.STATUS.at());
-if (status.location().isEmpty()) {
-throw new IOException("no backup repository is configured; see skep backup configure");
-}
-List<String> steps = volumes.isEmpty()
-? status.steps().stream().map(BackupOverview.Step::name).filter(name -> !name.equals("check")).toList()
-: new VolumeNames(terminal, daemon.api()).expand(volumes).stream().map(name -> "volume " + name).toList();
-terminal.out().println("Would back up to " + printable(status.location()) + ":");
-steps.forEach(step -> terminal.out().println("  " + printable(step)));
-terminal.out().println("A volume's tasks pause for its last pass, unless the label " + SkepLabel.BACKUP.key() + " says otherwise.");
-}
+        if (format.isJson()) {
+            throw new IOException("--dry-run prints only text; use skep backup status --format json");
+        }
+        BackupOverview status = daemon.api().call(BackupRoutes.STATUS.at());
+        if (status.location().isEmpty()) {
+            throw new IOException("no backup repository is configured; see skep backup configure");
+        }
+        List<String> steps = volumes.isEmpty()
+                ? status.steps().stream()
+                        .map(BackupOverview.Step::name)
+                        .filter(name -> !name.equals("check"))
+                        .toList()
+                : new VolumeNames(terminal, daemon.api())
+                        .expand(volumes).stream().map(name -> "volume " + name).toList();
+        terminal.out().println("Would back up to " + printable(status.location()) + ":");
+        steps.forEach(step -> terminal.out().println("  " + printable(step)));
+        terminal.out()
+                .println("A volume's tasks pause for its last pass, unless the label " + SkepLabel.BACKUP.key()
+                        + " says otherwise.");
+    }
 
-@Override
+    @Override
     public Integer call() throws IOException {
         if (dryRun) {
-preview();
-return CommandLine.ExitCode.OK;
-}
-JsonView json = daemon.api()
+            preview();
+            return CommandLine.ExitCode.OK;
+        }
+        JsonView json = daemon.api()
                 .json(BackupRoutes.RUN
                         .at()
                         .withBody(

@@ -1,10 +1,9 @@
 package io.skep.cli.command;
 
-import org.jspecify.annotations.Nullable;
-import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.certs.CredentialException;
 import io.skep.common.JsonView;
+import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.http.JsonText;
 import io.skep.http.PollLoop;
 import java.io.Console;
@@ -14,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The streams, environment and clock of a command.
@@ -22,19 +22,29 @@ import java.util.Map;
  * @param browserUser present if the dashboard runs the command
  */
 public record CommandContext(
-        PrintWriter out, PrintWriter err, Map<String, String> environment, InstantSource clock, SecretPrompt secrets, CommandInterpreter.@Nullable User browserUser) {
+        PrintWriter out,
+        PrintWriter err,
+        Map<String, String> environment,
+        InstantSource clock,
+        SecretPrompt secrets,
+        CommandInterpreter.@Nullable User browserUser) {
     private static final Duration OUTAGE_MAX = Duration.ofSeconds(30);
 
-    public CommandContext(PrintWriter out, PrintWriter err, Map<String, String> environment, InstantSource clock, SecretPrompt secrets) {
-this(out, err, environment, clock, secrets, null);
-}
+    public CommandContext(
+            PrintWriter out,
+            PrintWriter err,
+            Map<String, String> environment,
+            InstantSource clock,
+            SecretPrompt secrets) {
+        this(out, err, environment, clock, secrets, null);
+    }
 
-/** Returns whether the working directory and standard input are the user's. */
-public boolean isLocal() {
-return browserUser == null;
-}
+    /** Returns whether the working directory and standard input are the user's. */
+    public boolean isLocal() {
+        return browserUser == null;
+    }
 
-/** Prompts the user for a secret. */
+    /** Prompts the user for a secret. */
     @FunctionalInterface
     public interface SecretPrompt {
         /**
@@ -64,7 +74,9 @@ return browserUser == null;
                 new PrintWriter(new EscapingWriter(out, System.lineSeparator()), true),
                 new PrintWriter(new EscapingWriter(err, System.lineSeparator()), true),
                 environment,
-                clock, secrets, browserUser);
+                clock,
+                secrets,
+                browserUser);
     }
 
     // Without a terminal, System.console() is null before JDK 22 and again since JDK 25.

@@ -23,10 +23,10 @@ public final class Confirmation {
     /** Returns whether the answer is yes. */
     public static boolean ask(CommandContext terminal) throws IOException {
         if (!terminal.isLocal()) {
-// The dashboard has asked, with the output of --dry-run.
-return true;
-}
-terminal.out().print("Continue? [y/N] ");
+            // The dashboard has asked, with the output of --dry-run.
+            return true;
+        }
+        terminal.out().print("Continue? [y/N] ");
         terminal.out().flush();
         String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
         return answer != null && answer.strip().matches("(?i)y(es)?");

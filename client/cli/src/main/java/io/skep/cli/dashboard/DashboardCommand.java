@@ -1,10 +1,10 @@
 package io.skep.cli.dashboard;
 
-import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.user.UserInviteCommand;
 import io.skep.dashboard.DashboardServer;
+import io.skep.dashboard.command.CommandInterpreter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.Callable;
@@ -30,7 +30,7 @@ public final class DashboardCommand implements Callable<Integer> {
 
     private final CommandContext terminal;
     private final InputStream keyboard;
-private final CommandInterpreter interpreter;
+    private final CommandInterpreter interpreter;
 
     @Mixin
     private DaemonClient daemon = new DaemonClient();
@@ -45,10 +45,11 @@ private final CommandInterpreter interpreter;
     private DashboardCommand(CommandContext terminal, InputStream keyboard, CommandInterpreter interpreter) {
         this.terminal = terminal;
         this.keyboard = keyboard;
-this.interpreter = interpreter;
+        this.interpreter = interpreter;
     }
 
-    public static CommandLine commandLine(CommandContext terminal, InputStream keyboard, CommandInterpreter interpreter) {
+    public static CommandLine commandLine(
+            CommandContext terminal, InputStream keyboard, CommandInterpreter interpreter) {
         return new CommandLine(new DashboardCommand(terminal, keyboard, interpreter))
                 .addSubcommand(new DashboardUpCommand(terminal))
                 .addSubcommand(new DashboardDownCommand(terminal))

@@ -1,9 +1,9 @@
 package io.skep.cli.engine;
 
-import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.WideningPrompt;
 import io.skep.common.Digests;
+import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.http.ApiClient;
 import io.skep.http.EngineConnection;
 import io.skep.http.PendingSettings;
@@ -141,10 +141,10 @@ public final class DaemonClient {
     /** Opens a raw connection to the API. */
     public EngineConnection connect() throws IOException {
         CommandInterpreter.User user = terminal.browserUser();
-if (user != null) {
-return new WaitReportingConnection(user.dialer().dial(), terminal.err(), user.consent());
-}
-return new WaitReportingConnection(dialer().dial(), terminal.err(), new WideningPrompt(terminal, confirmed));
+        if (user != null) {
+            return new WaitReportingConnection(user.dialer().dial(), terminal.err(), user.consent());
+        }
+        return new WaitReportingConnection(dialer().dial(), terminal.err(), new WideningPrompt(terminal, confirmed));
     }
 
     /**
@@ -161,9 +161,9 @@ return new WaitReportingConnection(dialer().dial(), terminal.err(), new Widening
 
     private synchronized FailoverDialer dialer() throws IOException {
         if (!terminal.isLocal()) {
-throw new IOException("this command needs the contexts of your computer; run it in a terminal");
-}
-if (dialer == null) {
+            throw new IOException("this command needs the contexts of your computer; run it in a terminal");
+        }
+        if (dialer == null) {
             Consumer<String> notices = line -> terminal.err().println("skep: " + line);
             DockerConfigDirectory config = DockerConfigDirectory.of(terminal.environment());
             DaemonEndpoint selected = new DaemonSelector(

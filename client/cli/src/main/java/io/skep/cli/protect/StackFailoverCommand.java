@@ -2,9 +2,6 @@ package io.skep.cli.protect;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
-import java.util.stream.Collectors;
-import java.util.HashMap;
-import java.util.Map;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.StackProtectionRoutes;
@@ -17,9 +14,12 @@ import io.skep.cli.volume.PeriodicProgress;
 import io.skep.cli.volume.VolumeTasks;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -78,7 +78,7 @@ public final class StackFailoverCommand implements Callable<Integer> {
                     .println(printable("Node " + move.to() + " takes over from " + move.from()
                             + ". The app loses what it wrote to its periodically copied data since "
                             + PeriodicProgress.time(copiedAt) + "."));
-text.out().println(printable("That data is in " + sources(stack, move) + "."));
+            text.out().println(printable("That data is in " + sources(stack, move) + "."));
         }
         if (!dryRun && !takeover.moves().isEmpty()) {
             if (!yes) {
@@ -94,13 +94,21 @@ text.out().println(printable("That data is in " + sources(stack, move) + "."));
     }
 
     /** The name of a host path's record means nothing to its owner. */
-private String sources(String stack, StackTakeover.Move move) throws IOException {
-Map<String, String> sources = new HashMap<>();
-target.daemon().api().findOrEmpty(StackProtectionRoutes.INSPECT.at(stack)).data().forEach(item -> sources.put(item.name(), item.source()));
-return move.volumes().stream().map(name -> sources.getOrDefault(name, name)).distinct().sorted().collect(Collectors.joining(", "));
-}
+    private String sources(String stack, StackTakeover.Move move) throws IOException {
+        Map<String, String> sources = new HashMap<>();
+        target.daemon()
+                .api()
+                .findOrEmpty(StackProtectionRoutes.INSPECT.at(stack))
+                .data()
+                .forEach(item -> sources.put(item.name(), item.source()));
+        return move.volumes().stream()
+                .map(name -> sources.getOrDefault(name, name))
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(", "));
+    }
 
-private StackTakeover request(String stack, @Nullable Instant copiedAt, boolean plan) throws IOException {
+    private StackTakeover request(String stack, @Nullable Instant copiedAt, boolean plan) throws IOException {
         return target.daemon()
                 .api()
                 .call(StackProtectionRoutes.FAIL_OVER

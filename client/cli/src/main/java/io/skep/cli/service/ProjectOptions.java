@@ -36,9 +36,9 @@ public final class ProjectOptions {
     /** Returns the name of the project's stack, or null outside a project. */
     public @Nullable String stack(CommandContext terminal) throws IOException {
         if (name.isEmpty() && !terminal.isLocal()) {
-return null;
-}
-return name.isEmpty()
+            return null;
+        }
+        return name.isEmpty()
                 ? new StackFileOptions(files, directory, variableFiles).projectName(terminal.environment())
                 : name;
     }

@@ -1,23 +1,23 @@
 package io.skep.cli.service;
 
-import io.skep.compose.deploy.DiffRedactor;
-import io.skep.compose.deploy.SpecDiff;
-import io.skep.compose.deploy.StackChange;
-import io.skep.cli.stack.StackOutput;
-import java.util.Map;
-import java.nio.charset.StandardCharsets;
-import io.skep.http.JsonText;
-import io.skep.common.JsonView;
-import picocli.CommandLine.Option;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
+import io.skep.cli.stack.StackOutput;
+import io.skep.common.JsonView;
+import io.skep.compose.deploy.DiffRedactor;
+import io.skep.compose.deploy.SpecDiff;
+import io.skep.compose.deploy.StackChange;
 import io.skep.http.ApiClient;
+import io.skep.http.JsonText;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** The base of the commands that change a service's spec and wait for its tasks. */
 abstract class ServiceChangeCommand extends ApiCommand {
@@ -28,9 +28,9 @@ abstract class ServiceChangeCommand extends ApiCommand {
     private TaskWaitOptions wait = new TaskWaitOptions();
 
     @Option(names = "--dry-run", description = "Show the changes to the spec, and make none")
-private boolean dryRun;
+    private boolean dryRun;
 
-ServiceChangeCommand(CommandContext terminal) {
+    ServiceChangeCommand(CommandContext terminal) {
         super(terminal);
     }
 
@@ -39,26 +39,30 @@ ServiceChangeCommand(CommandContext terminal) {
     }
 
     private void preview(ServiceTarget target, ApiObjects.@Nullable SpecChange change) throws IOException {
-JsonView service = target.service();
-if (change == null && !service.has("PreviousSpec")) {
-throw new IOException("service " + target.name() + " does not have a previous spec");
-}
-// Through JSON, so that equal numbers have one type.
-JsonView after = change == null ? service.at("PreviousSpec") : JsonView.read(JsonText.compactWithoutNulls(change.apply(service)).getBytes(StandardCharsets.UTF_8));
-List<StackChange.Field> fields = SpecDiff.between(service.at("Spec"), after);
-print("Would " + (change == null ? "roll back " : "update ") + target.name() + (fields.isEmpty() ? ", with the same spec" : ":"));
-DiffRedactor redactor = new DiffRedactor(Map.of(), Map.of());
-fields.forEach(field -> print("  " + StackOutput.describe(redactor.redact(field))));
-}
+        JsonView service = target.service();
+        if (change == null && !service.has("PreviousSpec")) {
+            throw new IOException("service " + target.name() + " does not have a previous spec");
+        }
+        // Through JSON, so that equal numbers have one type.
+        JsonView after = change == null
+                ? service.at("PreviousSpec")
+                : JsonView.read(
+                        JsonText.compactWithoutNulls(change.apply(service)).getBytes(StandardCharsets.UTF_8));
+        List<StackChange.Field> fields = SpecDiff.between(service.at("Spec"), after);
+        print("Would " + (change == null ? "roll back " : "update ") + target.name()
+                + (fields.isEmpty() ? ", with the same spec" : ":"));
+        DiffRedactor redactor = new DiffRedactor(Map.of(), Map.of());
+        fields.forEach(field -> print("  " + StackOutput.describe(redactor.redact(field))));
+    }
 
-/** Sends the change, or a rollback for null. */
+    /** Sends the change, or a rollback for null. */
     final void submit(ApiClient api, ServiceTarget target, String registryAuth, ApiObjects.@Nullable SpecChange change)
             throws IOException, InterruptedException {
         if (dryRun) {
-preview(target, change);
-return;
-}
-boolean rollback = change == null;
+            preview(target, change);
+            return;
+        }
+        boolean rollback = change == null;
         Set<String> earlier = TaskProgress.taskIds(api, target.name());
         List<String> warnings = ApiObjects.update(
                         api,

@@ -114,14 +114,16 @@ final class StackDiffCommand implements Callable<Integer> {
     }
 
     static String line(StackChange.Field field) {
-return printable(field.before().isEmpty()
-? "+ " + field.path() + ": " + shortened(field.after())
-: field.after().isEmpty()
-? "- " + field.path() + ": " + shortened(field.before())
-: "~ " + field.path() + ": " + shortened(field.before()) + " -> " + shortened(field.after()));
-}
+        return printable(
+                field.before().isEmpty()
+                        ? "+ " + field.path() + ": " + shortened(field.after())
+                        : field.after().isEmpty()
+                                ? "- " + field.path() + ": " + shortened(field.before())
+                                : "~ " + field.path() + ": " + shortened(field.before()) + " -> "
+                                        + shortened(field.after()));
+    }
 
-private static Map<String, Object> json(StackChange change, DiffRedactor redactor) {
+    private static Map<String, Object> json(StackChange change, DiffRedactor redactor) {
         List<Map<String, Object>> fields = change.fields().stream()
                 .map(redactor::redact)
                 .map(field -> JsonFields.object(

@@ -2,12 +2,12 @@ package io.skep.cli.stack;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
-import io.skep.compose.deploy.StackChange;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.status.WhyCommand;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.compose.deploy.SafeUpdateFailedException;
+import io.skep.compose.deploy.StackChange;
 import io.skep.dashboard.UserErrorText;
 import java.io.PrintWriter;
 
@@ -18,11 +18,11 @@ public record StackOutput(CommandContext terminal) {
     }
 
     /** Returns a line of a diff. */
-public static String describe(StackChange.Field field) {
-return StackDiffCommand.line(field);
-}
+    public static String describe(StackChange.Field field) {
+        return StackDiffCommand.line(field);
+    }
 
-public SafeUpdateFailedException explain(SafeUpdateFailedException failure) {
+    public SafeUpdateFailedException explain(SafeUpdateFailedException failure) {
         if (!failure.log().isEmpty()) {
             PrintWriter err = terminal.err();
             err.println();

@@ -68,9 +68,9 @@ final class StackRollbackCommand implements Callable<Integer> {
     private boolean abandon;
 
     @Option(names = "--dry-run", description = "Show the target, the changes and the affected data, and change nothing")
-private boolean dryRun;
+    private boolean dryRun;
 
-@Mixin
+    @Mixin
     private StackWaitOptions wait = new StackWaitOptions();
 
     @Mixin
@@ -99,8 +99,10 @@ private boolean dryRun;
             String unchanged = "Stack " + stack + " is already as it was before its last deploy.";
             Optional<StackDeployment> active = data || number != null ? Optional.empty() : rollback.active();
             if (dryRun) {
-new RollbackPreview(api, stack).lines(rollback, active.orElse(null), number, data, abandon).forEach(output::print);
-} else if (abandon || active.isPresent()) {
+                new RollbackPreview(api, stack)
+                        .lines(rollback, active.orElse(null), number, data, abandon)
+                        .forEach(output::print);
+            } else if (abandon || active.isPresent()) {
                 String status = rollback.cancel(abandon);
                 output.print(
                         !abandon && active.orElseThrow().plain() ? done + "." : "Stack " + stack + ": " + status + ".");

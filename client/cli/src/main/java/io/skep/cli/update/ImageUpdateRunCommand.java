@@ -52,9 +52,9 @@ final class ImageUpdateRunCommand implements Callable<Integer> {
     private boolean retry;
 
     @Option(names = "--dry-run", description = "Show the updates that the last check has found, and install none")
-private boolean dryRun;
+    private boolean dryRun;
 
-ImageUpdateRunCommand(CommandContext terminal) {
+    ImageUpdateRunCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
@@ -66,17 +66,18 @@ ImageUpdateRunCommand(CommandContext terminal) {
         daemon.api().call(DeploymentRoutes.LIST.at()).stream()
                 .filter(StackDeployment::finished)
                 .forEach(update -> knownUpdates.add(update.id()));
-        List<WatchedImage> services = (dryRun ? known() : ImageUpdateCommand.check(daemon.api(), names, true)).stream()
-                .filter(service -> !names.isEmpty() || !service.policy().equals("notify"))
-                .toList();
+        List<WatchedImage> services = (dryRun ? known() : ImageUpdateCommand.check(daemon.api(), names, true))
+                .stream()
+                        .filter(service -> !names.isEmpty() || !service.policy().equals("notify"))
+                        .toList();
         if (services.isEmpty()) {
             terminal.out()
                     .println("No service has the label " + SkepLabel.UPDATE.key() + " with digest, patch or minor.");
         }
         for (WatchedImage service : services) {
             if (dryRun) {
-update(service);
-} else if (!awaitUpdates(service)) {
+                update(service);
+            } else if (!awaitUpdates(service)) {
                 update(
                         service.state() == WatchedImage.State.UPDATING
                                 ? ImageUpdateCommand.check(daemon.api(), List.of(service.id()), false)
@@ -88,17 +89,20 @@ update(service);
     }
 
     /** A new check would start the updates that are due. */
-private List<WatchedImage> known() throws IOException {
-List<WatchedImage> all = daemon.api().call(ImageUpdateRoutes.LIST.at()).services();
-List<WatchedImage> named = new ArrayList<>();
-for (String name : names) {
-named.add(all.stream().filter(each -> each.name().equals(name) || each.id().equals(name)).findFirst()
-.orElseThrow(() -> new IOException("no service " + name + " has the label " + SkepLabel.UPDATE.key() + "; see skep update ls")));
-}
-return names.isEmpty() ? all : named;
-}
+    private List<WatchedImage> known() throws IOException {
+        List<WatchedImage> all = daemon.api().call(ImageUpdateRoutes.LIST.at()).services();
+        List<WatchedImage> named = new ArrayList<>();
+        for (String name : names) {
+            named.add(all.stream()
+                    .filter(each -> each.name().equals(name) || each.id().equals(name))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException("no service " + name + " has the label " + SkepLabel.UPDATE.key()
+                            + "; see skep update ls")));
+        }
+        return names.isEmpty() ? all : named;
+    }
 
-private void update(WatchedImage service) throws IOException, InterruptedException {
+    private void update(WatchedImage service) throws IOException, InterruptedException {
         String name = service.name();
         WatchedImage.State state = service.state();
         boolean leavesData = service.waitCode() == WatchedImage.WaitCode.DATA_PATH_CHANGED;
@@ -122,11 +126,14 @@ private void update(WatchedImage service) throws IOException, InterruptedExcepti
                 terminal.err().println("WARNING: " + name + ": " + service.detail());
             }
             if (dryRun) {
-terminal.out().println("Would update " + name + " from " + UpdatedImages.shortName(service.image()) + " to "
-+ (service.available().isEmpty() ? "the newest allowed image" : UpdatedImages.shortName(service.available())));
-return;
-}
-try {
+                terminal.out()
+                        .println("Would update " + name + " from " + UpdatedImages.shortName(service.image()) + " to "
+                                + (service.available().isEmpty()
+                                        ? "the newest allowed image"
+                                        : UpdatedImages.shortName(service.available())));
+                return;
+            }
+            try {
                 daemon.api()
                         .call(ImageUpdateRoutes.RUN.at(service.id()).withQuery(new StartedImageUpdate.Query(retry)));
             } catch (ApiStatusException e) {

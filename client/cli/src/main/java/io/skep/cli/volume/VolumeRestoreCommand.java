@@ -2,15 +2,15 @@ package io.skep.cli.volume;
 
 import static io.skep.cli.engine.JsonFields.printable;
 
-import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.apitypes.volume.VolumeDetails;
-import io.skep.apitypes.backup.BackupSnapshots;
 import io.skep.apitypes.backup.BackupRoutes;
+import io.skep.apitypes.backup.BackupSnapshots;
 import io.skep.apitypes.backup.VolumeRestorePreview;
 import io.skep.apitypes.backup.VolumeRestoreReport;
 import io.skep.apitypes.volume.RestoredVolumeFile;
+import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeFileQuery;
 import io.skep.apitypes.volume.VolumeFileRoutes;
+import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.TimeConverter;
 import io.skep.cli.engine.DaemonClient;
@@ -68,9 +68,9 @@ final class VolumeRestoreCommand implements Callable<Integer> {
     private String cluster = "";
 
     @Option(names = "--dry-run", description = "Show the backup and what it would replace, and change nothing")
-private boolean dryRun;
+    private boolean dryRun;
 
-VolumeRestoreCommand(CommandContext terminal) {
+    VolumeRestoreCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
 
@@ -78,9 +78,9 @@ VolumeRestoreCommand(CommandContext terminal) {
     public Integer call() throws IOException, InterruptedException {
         name = new VolumeNames(terminal, daemon.api()).resolve(name);
         if (dryRun) {
-printPlan();
-return CommandLine.ExitCode.OK;
-} else if (path != null) {
+            printPlan();
+            return CommandLine.ExitCode.OK;
+        } else if (path != null) {
             restorePath(path);
             return CommandLine.ExitCode.OK;
         }
@@ -124,32 +124,44 @@ return CommandLine.ExitCode.OK;
     }
 
     private VolumeRestorePreview preview() throws IOException {
-return daemon.api().call(BackupRoutes.PREVIEW_VOLUME_RESTORE.at(name).withQuery(new VolumeRestorePreview.Query(node, at, cluster)));
-}
+        return daemon.api()
+                .call(BackupRoutes.PREVIEW_VOLUME_RESTORE
+                        .at(name)
+                        .withQuery(new VolumeRestorePreview.Query(node, at, cluster)));
+    }
 
-private void printPlan() throws IOException {
-if (path != null) {
-throw new IOException("--path and --dry-run exclude each other; to see a backup's files, use skep volume files --at");
-}
-VolumeRestorePreview plan = preview();
-if (!plan.error().isEmpty()) {
-throw new IOException(plan.error());
-}
-VolumeDetails volume = daemon.api().find(VolumeRoutes.INSPECT.at(name));
-String data = volume == null || volume.hostPath().isEmpty() ? "volume " + name : volume.hostPath();
-BackupSnapshots.Snapshot backup = plan.backup();
-// Skep 0.4 names neither the node nor the backup.
-terminal.out().println(printable("Would restore " + data + (backup == null ? "" : " on node " + plan.node() + " from " + ResponseText.describeSnapshot(backup.snapshot(), backup.time())) + "."));
-if (volume != null && !volume.services().isEmpty()) {
-terminal.out().println("The tasks of " + String.join(", ", volume.services()) + " restart on that data, without the changes since.");
-}
-if (plan.hasCopy()) {
-terminal.out().println("The present data is set aside until you delete it.");
-}
-ResponseText.printWarnings(terminal, plan.warnings());
-}
+    private void printPlan() throws IOException {
+        if (path != null) {
+            throw new IOException(
+                    "--path and --dry-run exclude each other; to see a backup's files, use skep volume files --at");
+        }
+        VolumeRestorePreview plan = preview();
+        if (!plan.error().isEmpty()) {
+            throw new IOException(plan.error());
+        }
+        VolumeDetails volume = daemon.api().find(VolumeRoutes.INSPECT.at(name));
+        String data = volume == null || volume.hostPath().isEmpty() ? "volume " + name : volume.hostPath();
+        BackupSnapshots.Snapshot backup = plan.backup();
+        // Skep 0.4 names neither the node nor the backup.
+        terminal.out()
+                .println(printable("Would restore " + data
+                        + (backup == null
+                                ? ""
+                                : " on node " + plan.node() + " from "
+                                        + ResponseText.describeSnapshot(backup.snapshot(), backup.time()))
+                        + "."));
+        if (volume != null && !volume.services().isEmpty()) {
+            terminal.out()
+                    .println("The tasks of " + String.join(", ", volume.services())
+                            + " restart on that data, without the changes since.");
+        }
+        if (plan.hasCopy()) {
+            terminal.out().println("The present data is set aside until you delete it.");
+        }
+        ResponseText.printWarnings(terminal, plan.warnings());
+    }
 
-private List<String> warnInAdvance() {
+    private List<String> warnInAdvance() {
         try {
             List<String> warnings = preview().warnings();
             ResponseText.printWarnings(terminal, warnings);

@@ -61,7 +61,8 @@ final class StackHistoryTextTest {
                         + " run: skep stack rollback shop --to 4 --data");
 
         StackDeployment specs = json(StackDeployment.class, "{'Undoes': 'e', 'ReturnsTo': 4}");
-        assertThat(text.target("Returning", specs)).endsWith("deployment 4 (2027-01-03 09:00 UTC); the data stays as it is");
+        assertThat(text.target("Returning", specs))
+                .endsWith("deployment 4 (2027-01-03 09:00 UTC); the data stays as it is");
         assertThat(text.hints(specs)).isEqualTo(text.hints(rollback));
     }
 

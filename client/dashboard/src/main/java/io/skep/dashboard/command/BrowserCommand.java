@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The arguments of an {@link OfferedCommand}, checked against its options. */
-record BrowserCommand(OfferedCommand command, List<String> arguments, List<String> operands, Map<String, String> options) {
+record BrowserCommand(
+        OfferedCommand command, List<String> arguments, List<String> operands, Map<String, String> options) {
     private static final String DRY_RUN = "--dry-run";
 
     /** @throws IOException if the dashboard does not offer this command line */
@@ -46,7 +47,8 @@ record BrowserCommand(OfferedCommand command, List<String> arguments, List<Strin
     /** Rejects what {@code skep} would take for another option, or for a file of arguments. */
     private static String plain(String word) throws IOException {
         if (word.isBlank() || "-@\"".indexOf(word.strip().charAt(0)) >= 0) {
-            throw new IOException("invalid argument \"" + word + "\": expected a name or value; for other options, use a terminal");
+            throw new IOException(
+                    "invalid argument \"" + word + "\": expected a name or value; for other options, use a terminal");
         }
         return word;
     }
@@ -58,11 +60,15 @@ record BrowserCommand(OfferedCommand command, List<String> arguments, List<Strin
             for (String line : script.lines().toList()) {
                 List<String> words = CommandWords.split(line);
                 // Quoting changes a line that has a shell's operators or variables.
-                if (!line.startsWith("skep ") || !line.equals(words.stream().map(ShellWords::quote).collect(Collectors.joining(" ")))) {
+                if (!line.startsWith("skep ")
+                        || !line.equals(words.stream().map(ShellWords::quote).collect(Collectors.joining(" ")))) {
                     return List.of();
                 }
                 // The dialog begins with the dry run anyway.
-                commands.add(parse(words.stream().skip(1).filter(word -> !word.equals(DRY_RUN)).toList()));
+                commands.add(parse(words.stream()
+                        .skip(1)
+                        .filter(word -> !word.equals(DRY_RUN))
+                        .toList()));
             }
             return commands;
         } catch (IOException | IllegalArgumentException _) {
@@ -110,18 +116,25 @@ record BrowserCommand(OfferedCommand command, List<String> arguments, List<Strin
         return switch (command) {
             case STACK_ROLLBACK -> has("--data") ? data + " loses what it wrote since the copy of its data." : "";
             case STACK_FAILOVER -> data + " loses what it wrote since its last periodic copy.";
-            case STACK_SYNC -> has("--force") ? data + " loses its manual changes, and the data that the commit no longer mounts." : "";
-            case STACK_PROTECT, VOLUME_REPLICATE -> has("--off") || has("--undo") || has("--accept-empty")
-                    ? "The data in the second copy of " + data + " is deleted." : "";
+            case STACK_SYNC ->
+                has("--force")
+                        ? data + " loses its manual changes, and the data that the commit no longer mounts."
+                        : "";
+            case STACK_PROTECT, VOLUME_REPLICATE ->
+                has("--off") || has("--undo") || has("--accept-empty")
+                        ? "The data in the second copy of " + data + " is deleted."
+                        : "";
             case BACKUP_ACCEPT -> "The earlier, larger backups of " + data + " will be deleted as they expire.";
             case VOLUME_RESTORE -> data + " loses the changes since the backup.";
             case VOLUME_ADOPT -> data + " loses the changes that the copy on " + options.get("--node") + " lacks.";
             case VOLUME_RELEASE -> "The app starts without the data of " + data + ".";
             case VOLUME_RENAME -> "The present data of " + operands.getLast() + " is replaced.";
             case VOLUME_REPAIR -> data + " loses the files that cannot be repaired.";
-            case VOLUME_RM -> operands.stream().allMatch(name -> name.startsWith("/"))
-                    ? "Skep forgets where the data of " + data + " is. The files stay."
-                    : "The data of " + data + " on " + options.getOrDefault("--node", "all nodes") + " is deleted for good.";
+            case VOLUME_RM ->
+                operands.stream().allMatch(name -> name.startsWith("/"))
+                        ? "Skep forgets where the data of " + data + " is. The files stay."
+                        : "The data of " + data + " on " + options.getOrDefault("--node", "all nodes")
+                                + " is deleted for good.";
             case NODE_RM -> "The cluster can no longer use the data on " + data + ".";
             default -> "";
         };

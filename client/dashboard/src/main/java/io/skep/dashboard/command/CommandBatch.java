@@ -25,7 +25,11 @@ final class CommandBatch {
     private final List<String> errors = new ArrayList<>();
     private List<String> refusedWidenings = List.of();
 
-    CommandBatch(CommandInterpreter interpreter, List<BrowserCommand> commands, EngineConnection.Dialer dialer, List<String> acceptedWidenings) {
+    CommandBatch(
+            CommandInterpreter interpreter,
+            List<BrowserCommand> commands,
+            EngineConnection.Dialer dialer,
+            List<String> acceptedWidenings) {
         this.interpreter = interpreter;
         this.commands = commands;
         this.dialer = dialer;
@@ -34,13 +38,17 @@ final class CommandBatch {
 
     Map<String, ?> preview(Consumer<String> lines) {
         String fingerprint = plan(commands, lines);
-        List<String> losses = commands.stream().map(BrowserCommand::loss).filter(loss -> !loss.isEmpty()).toList();
+        List<String> losses = commands.stream()
+                .map(BrowserCommand::loss)
+                .filter(loss -> !loss.isEmpty())
+                .toList();
         return Map.of("Errors", errors, "Fingerprint", fingerprint, "Losses", losses);
     }
 
     /** Changes nothing unless the plan is still the one that the user has confirmed. */
     Map<String, ?> run(String fingerprint, Consumer<String> lines) {
-        String current = plan(commands.stream().filter(each -> each.preview() == Preview.PLAN).toList(), _ -> {});
+        String current = plan(
+                commands.stream().filter(each -> each.preview() == Preview.PLAN).toList(), _ -> {});
         if (errors.isEmpty() && !current.equals(fingerprint)) {
             errors.add("nothing was done, because the plan has changed; check the new one, and confirm again");
         }
@@ -52,7 +60,11 @@ final class CommandBatch {
         MessageDigest digest = Digests.sha256();
         for (BrowserCommand command : planned) {
             switch (command.preview()) {
-                case PLAN -> execute(command.dryRun(), lines.andThen(line -> digest.update((line + "\n").getBytes(UTF_8))), lines);
+                case PLAN ->
+                    execute(
+                            command.dryRun(),
+                            lines.andThen(line -> digest.update((line + "\n").getBytes(UTF_8))),
+                            lines);
                 case ESTIMATE -> execute(command.dryRun(), lines, lines);
                 case HELP -> interpreter.description(command.arguments()).forEach(lines);
             }

@@ -46,7 +46,8 @@ public final class CommandRequests {
     }
 
     /** Returns after the last event. The receiver must be thread-safe. */
-    public void handle(String operation, byte[] body, EngineConnection.Dialer dialer, Consumer<Map<String, ?>> events) throws InterruptedException {
+    public void handle(String operation, byte[] body, EngineConnection.Dialer dialer, Consumer<Map<String, ?>> events)
+            throws InterruptedException {
         Consumer<String> lines = line -> events.accept(Map.of("Line", line));
         try {
             if (body.length > BODY_BYTES_MAX) {
@@ -54,12 +55,20 @@ public final class CommandRequests {
             }
             JsonView request = JsonView.read(body);
             CommandBatch batch = new CommandBatch(interpreter, commands(request), dialer, request.strings("Widenings"));
-            events.accept(switch (operation) {
-                case "fixes" -> Map.of("Errors", List.of(), "Fixes", request.strings("Hints").stream().flatMap(CommandRequests::fix).toList());
-                case "preview" -> await(() -> batch.preview(lines), events);
-                case "run" -> await(() -> batch.run(request.text("Fingerprint"), lines), events);
-                default -> throw new IOException("unknown operation; reload the page");
-            });
+            events.accept(
+                    switch (operation) {
+                        case "fixes" ->
+                            Map.of(
+                                    "Errors",
+                                    List.of(),
+                                    "Fixes",
+                                    request.strings("Hints").stream()
+                                            .flatMap(CommandRequests::fix)
+                                            .toList());
+                        case "preview" -> await(() -> batch.preview(lines), events);
+                        case "run" -> await(() -> batch.run(request.text("Fingerprint"), lines), events);
+                        default -> throw new IOException("unknown operation; reload the page");
+                    });
         } catch (IOException e) {
             events.accept(Map.of("Errors", List.of(String.valueOf(e.getMessage()))));
         }
@@ -89,12 +98,15 @@ public final class CommandRequests {
                 "Label", last.label(),
                 "Subject", last.subject(),
                 "Permission", last.permission(),
-                "LosesData", commands.stream().anyMatch(command -> !command.loss().isEmpty())));
+                "LosesData",
+                        commands.stream().anyMatch(command -> !command.loss().isEmpty())));
     }
 
-    private Map<String, ?> await(Callable<Map<String, ?>> work, Consumer<Map<String, ?>> events) throws IOException, InterruptedException {
+    private Map<String, ?> await(Callable<Map<String, ?>> work, Consumer<Map<String, ?>> events)
+            throws IOException, InterruptedException {
         if (!permits.tryAcquire()) {
-            throw new IOException("the dashboard is already running " + CONCURRENT_MAX + " actions; retry when one has ended");
+            throw new IOException(
+                    "the dashboard is already running " + CONCURRENT_MAX + " actions; retry when one has ended");
         }
         FutureTask<Map<String, ?>> result = new FutureTask<>(work);
         try {

@@ -11,7 +11,14 @@ public enum OfferedCommand {
     START("Start", Scope.SERVICE, Preview.PLAN, 0, "-p="),
     STOP("Stop", Scope.SERVICE, Preview.PLAN, 0, "-p="),
     RESTART("Restart", Scope.SERVICE, Preview.PLAN, 0, "-p="),
-    SERVICE_UPDATE("Update", Scope.SERVICE, Preview.PLAN, 1, "--image= --force --label-add= --label-rm= --constraint-add= --constraint-rm=" + " --replicas-max-per-node= --limit-memory= --reserve-memory= --reserve-cpu=" + " --generic-resource-rm= --restart-condition= --health-start-period= --update-delay="),
+    SERVICE_UPDATE(
+            "Update",
+            Scope.SERVICE,
+            Preview.PLAN,
+            1,
+            "--image= --force --label-add= --label-rm= --constraint-add= --constraint-rm="
+                    + " --replicas-max-per-node= --limit-memory= --reserve-memory= --reserve-cpu="
+                    + " --generic-resource-rm= --restart-condition= --health-start-period= --update-delay="),
     SERVICE_ROLLBACK("Roll back", Scope.SERVICE, Preview.PLAN, 1, ""),
     SERVICE_SCALE("Scale", Scope.SERVICE, Preview.PLAN, 1, ""),
     UPDATE_RUN("Update", Scope.SERVICE, Preview.PLAN, 1, "--retry"),
@@ -31,7 +38,12 @@ public enum OfferedCommand {
     VOLUME_RELEASE("Release", Scope.CLUSTER, Preview.HELP, 1, ""),
     VOLUME_RENAME("Rename", Scope.CLUSTER, Preview.HELP, 2, ""),
     VOLUME_REPAIR("Repair", Scope.CLUSTER, Preview.HELP, 1, "--from="),
-    VOLUME_REPLICATE("Replicate", Scope.CLUSTER, Preview.HELP, 1, "--method= --standby= --every= --accept-loss= --now --accept-empty --forget-kept --undo"),
+    VOLUME_REPLICATE(
+            "Replicate",
+            Scope.CLUSTER,
+            Preview.HELP,
+            1,
+            "--method= --standby= --every= --accept-loss= --now --accept-empty --forget-kept --undo"),
     VOLUME_RM("Delete", Scope.CLUSTER, Preview.HELP, 1, "--node= --force"),
     VOLUME_POLICY("Set the volume policy", Scope.CLUSTER, Preview.HELP, 1, ""),
     NODE_RESUME("Resume", Scope.CLUSTER, Preview.HELP, 1, ""),
@@ -44,7 +56,11 @@ public enum OfferedCommand {
     PROXY_UP("Set up the proxy", Scope.CLUSTER, Preview.HELP, 0, "--accept= --lan-domain=");
 
     /** What the user needs a role for. This only disables buttons; the daemon authorizes each request. */
-    enum Scope { SERVICE, STACK, CLUSTER }
+    enum Scope {
+        SERVICE,
+        STACK,
+        CLUSTER
+    }
 
     enum Preview {
         /** The output of {@code --dry-run}, which must still be the same when the user confirms it. */

@@ -26,9 +26,21 @@ class CommandRequestsTest {
 
     @Test
     void rejectsWhatWouldUseThisHost() throws InterruptedException {
-        for (String line : List.of("stack deploy shop", "volume export data here", "--context other stop web", "stop web --context other",
-                "stop web -cother", "stop web --file=compose.yaml", "stop @arguments", "stop -p @arguments", "stop -p --context", "stop -p",
-                "stop -p= web", "stop -- web", "stack rollback --data", "service update --with-registry-auth web")) {
+        for (String line : List.of(
+                "stack deploy shop",
+                "volume export data here",
+                "--context other stop web",
+                "stop web --context other",
+                "stop web -cother",
+                "stop web --file=compose.yaml",
+                "stop @arguments",
+                "stop -p @arguments",
+                "stop -p --context",
+                "stop -p",
+                "stop -p= web",
+                "stop -- web",
+                "stack rollback --data",
+                "service update --with-registry-auth web")) {
             assertThat(preview("start web", line).strings("Errors")).as(line).hasSize(1);
         }
         assertThat(executed).isEmpty();
@@ -36,12 +48,22 @@ class CommandRequestsTest {
 
     @Test
     void describesOnlyTheHintsThatNeedNoTerminal() throws InterruptedException {
-        List<String> hints = List.of("skep stack protect --dry-run shop", "skep node demote 'my pi'\nskep node rm 'my pi'",
-                "skep service update --limit-memory SIZE web", "skep stack rollback service:web --data", "skep stack sync shop",
-                "skep why web", "reboot\nskep start web", "skep stop web && true", "skep stop $NAME", "skep stop 'web", "");
+        List<String> hints = List.of(
+                "skep stack protect --dry-run shop",
+                "skep node demote 'my pi'\nskep node rm 'my pi'",
+                "skep service update --limit-memory SIZE web",
+                "skep stack rollback service:web --data",
+                "skep stack sync shop",
+                "skep why web",
+                "reboot\nskep start web",
+                "skep stop web && true",
+                "skep stop $NAME",
+                "skep stop 'web",
+                "");
 
         assertThat(send("fixes", Map.of("Hints", hints)).list("Fixes"))
-                .map(fix -> fix.text("Label") + " " + fix.at("Commands").value() + " " + fix.text("Permission") + " " + fix.flag("LosesData"))
+                .map(fix -> fix.text("Label") + " " + fix.at("Commands").value() + " " + fix.text("Permission") + " "
+                        + fix.flag("LosesData"))
                 .containsExactly(
                         "Protect [[stack, protect, shop]] system ls false",
                         "Remove [[node, demote, my pi], [node, rm, my pi]] system ls true",
@@ -52,7 +74,8 @@ class CommandRequestsTest {
 
     @Test
     void previewNamesTheLostDataAndRunsOnlyDryRuns() throws InterruptedException {
-        assertThat(preview("stop web", "volume rm photos --node elm", "node rebalance --cancel").strings("Losses"))
+        assertThat(preview("stop web", "volume rm photos --node elm", "node rebalance --cancel")
+                        .strings("Losses"))
                 .containsExactly("The data of photos on elm is deleted for good.");
         assertThat(executed).containsExactly("stop web --dry-run");
     }
@@ -60,7 +83,8 @@ class CommandRequestsTest {
     @Test
     void runsOnlyTheConfirmedPlan() throws InterruptedException {
         String line = "stack rollback shop --data";
-        Map<String, ?> confirmed = Map.of("Commands", commands(line), "Fingerprint", preview(line).text("Fingerprint"));
+        Map<String, ?> confirmed =
+                Map.of("Commands", commands(line), "Fingerprint", preview(line).text("Fingerprint"));
         script = (_, _, out, _) -> {
             out.println("Would return to another deployment");
             return 0;
@@ -79,7 +103,8 @@ class CommandRequestsTest {
             err.println("skep: it is the last manager");
             return 1;
         };
-        assertThat(run(List.of(), "node demote oak", "node rm oak").strings("Errors")).containsExactly("it is the last manager");
+        assertThat(run(List.of(), "node demote oak", "node rm oak").strings("Errors"))
+                .containsExactly("it is the last manager");
         assertThat(executed).containsExactly("node demote oak");
     }
 
@@ -92,7 +117,8 @@ class CommandRequestsTest {
                 throw new UncheckedIOException(e);
             }
         };
-        assertThat(run(List.of("blog is public"), "proxy up").strings("Widenings")).containsExactly("wiki is public");
+        assertThat(run(List.of("blog is public"), "proxy up").strings("Widenings"))
+                .containsExactly("wiki is public");
         assertThat(run(List.of("wiki is public"), "proxy up").strings("Errors")).isEmpty();
     }
 
@@ -126,14 +152,26 @@ class CommandRequestsTest {
     }
 
     private JsonView run(List<String> widenings, String... lines) throws InterruptedException {
-        return send("run", Map.of("Commands", commands(lines), "Fingerprint", preview(lines).text("Fingerprint"), "Widenings", widenings));
+        return send(
+                "run",
+                Map.of(
+                        "Commands",
+                        commands(lines),
+                        "Fingerprint",
+                        preview(lines).text("Fingerprint"),
+                        "Widenings",
+                        widenings));
     }
 
     private JsonView send(String operation, Map<String, ?> request) throws InterruptedException {
         List<Map<String, ?>> events = new CopyOnWriteArrayList<>();
-        requests.handle(operation, JsonText.compact(request).getBytes(UTF_8), () -> {
-            throw new IOException("no daemon");
-        }, events::add);
+        requests.handle(
+                operation,
+                JsonText.compact(request).getBytes(UTF_8),
+                () -> {
+                    throw new IOException("no daemon");
+                },
+                events::add);
         return new JsonView(events.getLast());
     }
 }

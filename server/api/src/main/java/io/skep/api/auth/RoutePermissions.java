@@ -129,7 +129,7 @@ public final class RoutePermissions {
                 "POST /skep/stacks/{name}/updates",
                 "POST /skep/stacks/{name}/rollback",
                 "POST /skep/stacks/{name}/rollbacks",
-"GET /skep/stacks/{name}/rollbacks/preview",
+                "GET /skep/stacks/{name}/rollbacks/preview",
                 "POST /skep/stacks/{name}/cancel",
                 "POST /secrets/create",
                 "POST /secrets/{id}/update",

@@ -361,8 +361,8 @@ public final class RepositoryEndpoints {
         boolean hasCopy = volume != null && new VolumeSurveyor(provider).hasCopy(target, volume);
         List<String> warnings = new ArrayList<>(RestoreTarget.warnings(state, name, target));
         BackupSnapshots.Snapshot backup = null;
-String error = "";
-if (!query.at().isEmpty()) {
+        String error = "";
+        if (!query.at().isEmpty()) {
             BackupRunner runner = new BackupRunner(cluster(), directories);
             try {
                 ResticSnapshot snapshot = runner.find(
@@ -370,10 +370,10 @@ if (!query.at().isEmpty()) {
                         query.cluster(),
                         query.at().equals("latest") ? null : at(query.at()));
                 warnings.addAll(runner.restoreWarnings(state, name, snapshot, target));
-            backup = SnapshotJson.of(snapshot);
-} catch (CommandException e) {
-// The warnings about the node still apply.
-error = e.text();
+                backup = SnapshotJson.of(snapshot);
+            } catch (CommandException e) {
+                // The warnings about the node still apply.
+                error = e.text();
             }
         }
         return new VolumeRestorePreview(hasCopy, warnings, DisplayFormat.name(target), backup, error);

@@ -1,6 +1,5 @@
 package io.skep.api.swarm;
 
-import io.skep.manager.DryRun;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.WideningGuard;
@@ -30,6 +29,7 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.update.KeptCopies;
 import io.skep.control.update.StackHistory;
 import io.skep.control.update.UpdateText;
+import io.skep.manager.DryRun;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -77,7 +77,7 @@ public final class StackUpdateEndpoints {
                 call -> history(call.path("name"), call.strictQuery().quick()));
         // A path of its own, because earlier releases would ignore its fields and restore the data.
         router.add(DeploymentRoutes.ROLL_BACK, InputMode.WHOLE, this::rollBack);
-router.add(DeploymentRoutes.PREVIEW_ROLLBACK, call -> previewRollback(call.raw(), call.strictQuery()));
+        router.add(DeploymentRoutes.PREVIEW_ROLLBACK, call -> previewRollback(call.raw(), call.strictQuery()));
         router.add(
                 DeploymentRoutes.ROLL_BACK_DATA,
                 InputMode.WHOLE,
@@ -228,20 +228,22 @@ router.add(DeploymentRoutes.PREVIEW_ROLLBACK, call -> previewRollback(call.raw()
     }
 
     private List<StackDeployment> previewRollback(Call call, StackRollbackRequest.Query query) {
-Command.Builder command = Command.newBuilder();
-RollBack.Builder request = change(call, command).getRollBackBuilder().setSpecsOnly(!query.data());
-if (!query.to().matches("[0-9]{0,18}")) {
-throw new ApiException(400, "invalid value for to: expected the number of a deployment");
-} else if (!query.to().isEmpty()) {
-request.setTo(Long.parseLong(query.to()));
-}
-DryRun run = clusterProvider.cluster().dryRun(clusterProvider.cluster().now());
-String id = run.execute(command.build()).getId();
-ClusterState state = run.state();
-return id.isEmpty() ? List.of() : List.of(describe(state, Lookups.require(state, Kind.STACK_UPDATE, id), null, null));
-}
+        Command.Builder command = Command.newBuilder();
+        RollBack.Builder request = change(call, command).getRollBackBuilder().setSpecsOnly(!query.data());
+        if (!query.to().matches("[0-9]{0,18}")) {
+            throw new ApiException(400, "invalid value for to: expected the number of a deployment");
+        } else if (!query.to().isEmpty()) {
+            request.setTo(Long.parseLong(query.to()));
+        }
+        DryRun run = clusterProvider.cluster().dryRun(clusterProvider.cluster().now());
+        String id = run.execute(command.build()).getId();
+        ClusterState state = run.state();
+        return id.isEmpty()
+                ? List.of()
+                : List.of(describe(state, Lookups.require(state, Kind.STACK_UPDATE, id), null, null));
+    }
 
-private Reply submit(TypedCall<?, ?, StackDeployment> call, RollBack.Builder request, long timeoutSeconds) {
+    private Reply submit(TypedCall<?, ?, StackDeployment> call, RollBack.Builder request, long timeoutSeconds) {
         request.getTimeoutBuilder().setSeconds(timeoutSeconds);
         String id = WideningGuard.execute(
                         clusterProvider,

@@ -26,7 +26,7 @@ class AppActionsTest {
                 image: localhost/bb:1
                 command: sleep 1d
                 stop_grace_period: 100ms
-                environment: [VERSION=%d]
+                environment: [VERSION=NUMBER]
                 volumes: ["data:/data"]
                 deploy: {update_config: {monitor: 1s}, rollback_config: {monitor: 1s}}
             volumes:
@@ -118,8 +118,12 @@ class AppActionsTest {
     void backsUpAndRestores() throws IOException {
         deploy("notes", 1);
         inTask(manager, "notes", "echo first >/data/rows");
-        String settings = "{'IntervalSeconds': 0, 'Repository': {'Location': '" + lab.state().resolve("repository") + "', 'Password': 'x'}}";
-        assertThat(manager.api().send("POST", "/skep/backup", settings.replace('\'', '"'), Shell.COMMAND_TIMEOUT).status()).isEqualTo(200);
+        String settings = "{'IntervalSeconds': 0, 'Repository': {'Location': '"
+                + lab.state().resolve("repository") + "', 'Password': 'x'}}";
+        assertThat(manager.api()
+                        .send("POST", "/skep/backup", settings.replace('\'', '"'), Shell.COMMAND_TIMEOUT)
+                        .status())
+                .isEqualTo(200);
         open("app/notes/data");
         browser.press("Restore");
         browser.awaitTextIn("dialog", "has no backup of volume notes_data");
@@ -153,7 +157,8 @@ class AppActionsTest {
             browser.press("Protect");
             browser.focus("Method");
             browser.type(Browser.ARROW_DOWN.repeat(3));
-            browser.awaitTextIn("dialog", "--method periodic", "album_data periodic " + worker.name() + " " + manager.name());
+            browser.awaitTextIn(
+                    "dialog", "--method periodic", "album_data periodic " + worker.name() + " " + manager.name());
             audit.check("action-protect");
             confirm("Apply", "The protection of stack album is on");
         } finally {
@@ -173,8 +178,19 @@ class AppActionsTest {
 
     @Test
     void appliesTheFixOfAFinding() {
-        manager.docker("service", "create", "-d", "--no-resolve-image", "--name=hungry", "--reserve-memory=9t", "--update-monitor=1s",
-                "--stop-grace-period=0s", "localhost/bb:1", "sleep", "1d").expect();
+        manager.docker(
+                        "service",
+                        "create",
+                        "-d",
+                        "--no-resolve-image",
+                        "--name=hungry",
+                        "--reserve-memory=9t",
+                        "--update-monitor=1s",
+                        "--stop-grace-period=0s",
+                        "localhost/bb:1",
+                        "sleep",
+                        "1d")
+                .expect();
         open("app/hungry");
         browser.press("Update hungry");
         browser.fill("Size", "16m");
@@ -195,12 +211,18 @@ class AppActionsTest {
             assertThat(run(other, "volume release blog_data")).contains("access denied");
             assertThat(skep("access log --user=dashboard:reader")).contains("/stop");
 
-            PasskeyLogin.accept(other, PasskeyLogin.invite(manager, "stranger", "--role=operator", "--stack=other"), "dashboard:stranger");
+            PasskeyLogin.accept(
+                    other,
+                    PasskeyLogin.invite(manager, "stranger", "--role=operator", "--stack=other"),
+                    "dashboard:stranger");
             assertThat(run(other, "stop -p blog")).contains("not deployed");
             assertThat(run(other, "stack rollback blog --to 1")).contains("access denied");
             assertThat(container(manager, "blog")).isEqualTo(running);
 
-            PasskeyLogin.accept(other, PasskeyLogin.invite(manager, "author", "--role=operator", "--stack=blog"), "dashboard:author");
+            PasskeyLogin.accept(
+                    other,
+                    PasskeyLogin.invite(manager, "author", "--role=operator", "--stack=blog"),
+                    "dashboard:author");
             deploy("blog", 2);
             assertThat(run(other, "stack rollback blog")).isEqualTo("done");
             assertThat(inTask(manager, "blog", "echo $VERSION")).isEqualTo("1");
@@ -235,7 +257,8 @@ class AppActionsTest {
     }
 
     private void deploy(String stack, int version, String... options) throws IOException {
-        Path file = Files.writeString(lab.state().resolve(stack + ".yaml"), STACK.formatted(version));
+        Path file = Files.writeString(
+                lab.state().resolve(stack + ".yaml"), STACK.replace("NUMBER", String.valueOf(version)));
         skep("stack deploy --resolve-image=never -c " + file + " " + stack + " " + String.join(" ", options));
     }
 

@@ -198,10 +198,14 @@ class DashboardTest {
 
         browser.press("Restart");
         browser.awaitText("Replaces 3 tasks, one at a time");
-        confirm("Restart");
+        browser.press("Restart");
+        browser.press("Continue in background");
         browser.awaitText("1 of 3 tasks replaced");
         browser.press("Roll back");
-        confirm("Roll back");
+        browser.press("Roll back");
+        browser.awaitTextIn("#toasts", "Restart shop_web");
+        browser.press("Close");
+        browser.run("document.querySelector('#toasts button')?.click()");
         browser.awaitText("The last update was rolled back", "3 of 3 tasks running");
     }
 
@@ -341,7 +345,7 @@ class DashboardTest {
         browser.awaitText("shop_data pinned current " + manager.name() + " shop_db", "never", "Backed up to");
         browser.awaitText("shop_db /data volume shop_data unprotected");
         browser.press("Back up");
-        confirm("Back up");
+        confirmAndClose("Back up");
         browser.awaitTextIn("tbody", " s ago");
         browser.awaitText("shop_db /data volume shop_data backed up");
         audit.check("volumes");
@@ -356,12 +360,12 @@ class DashboardTest {
         browser.press("shop_data");
         browser.awaitText(manager.name() + " stale");
         browser.press("Restore");
-        browser.awaitText("Restores the snapshot of");
+        browser.awaitText("Would restore volume shop_data on node");
         browser.focus("Snapshot");
         browser.type(Browser.ARROW_DOWN);
         browser.awaitText("skep volume restore shop_data --at 2");
         audit.check("volume-restore");
-        confirm("Restore");
+        confirmAndClose("Restore");
         awaitRows("first");
     }
 
@@ -466,7 +470,7 @@ class DashboardTest {
         browser.awaitTextIn("[aria-label=Apps]", "1.0.0 → 1.0.1", "notes not deployed");
         browser.press("Settings");
         browser.press("Update");
-        confirm("Update");
+        confirmAndClose("Update");
         browser.awaitText("service wiki", "image 1.0.0 → 1.0.1", "succeeded", "unreachable");
         audit.check("updates");
         browser.press("notes");
@@ -516,6 +520,12 @@ class DashboardTest {
     private void confirm(String button) {
         browser.press(button);
         Await.untilEquals("the dialog closes", Shell.COMMAND_TIMEOUT, "", () -> browser.text("dialog"));
+    }
+
+    /** The same for an action that shows its progress. */
+    private void confirmAndClose(String button) {
+        browser.press(button);
+        confirm("Close");
     }
 
     private void awaitRows(String content) {

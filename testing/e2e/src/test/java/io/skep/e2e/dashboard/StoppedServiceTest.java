@@ -95,6 +95,7 @@ class StoppedServiceTest {
         browser.press(button);
         browser.awaitText(command);
         browser.press(button);
+        browser.press("Close");
         Await.untilEquals("the dialog closes", Shell.COMMAND_TIMEOUT, "", () -> browser.text("dialog"));
     }
 }

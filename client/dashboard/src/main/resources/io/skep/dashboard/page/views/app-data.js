@@ -1,9 +1,11 @@
 // An app's data: how it is protected, and its volumes with their files.
 
+import { dataActions } from '../actions/app-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize, formatBytes } from '../lib/format.js';
 import { routeTo } from '../lib/route.js';
 import { backupStatus, standbyCopy, volumeList, volumePath, volumeSizes, volumeStatus } from '../state/volumes.js';
+import { actionBar } from '../ui/action-dialog.js';
 import { appBackup, appSurvival } from '../ui/app-facts.js';
 import { badge, card, link, notice, properties, quiet, relativeTime, whenLoaded } from '../ui/components.js';
 import { mountTable } from '../ui/mount-table.js';
@@ -37,7 +39,7 @@ export function dataTab(app) {
   const names = new Set(app.services.map(({ Spec }) => Spec.Name));
   const mounts = backupStatus().data?.Mounts?.filter(({ Service }) => names.has(Service)) ?? [];
   return [
-    app.summary && card('Protection', properties([
+    card({ title: 'Protection', aside: actionBar(dataActions(app)) }, app.summary && properties([
       ['If its node fails', [appSurvival(app), h('p', { class: 'quiet' }, capitalize(app.summary.Survival?.Reason ?? ''))]],
       ['Last backup', appBackup(app)],
     ])),

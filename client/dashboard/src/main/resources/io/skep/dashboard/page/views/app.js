@@ -1,6 +1,6 @@
 // One app: its header and its tabs.
 
-import { removeStack } from '../actions/service-actions.js';
+import { appActions } from '../actions/app-actions.js';
 import { plural } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
 import { appHistory, appNamed } from '../state/apps.js';
@@ -105,7 +105,7 @@ export default function appPage(route) {
       parent: PARENT,
       status: appStatus(app),
       subtitle: `${plural(services.length, 'service')} · ${running} of ${plural(desired, 'task')} running`,
-      actions: actionBar([isStack && removeStack(name, services, Boolean(followedStacks().data?.some(({ Name }) => Name === name)))], isStack ? edit : undefined),
+      actions: actionBar(appActions(app), isStack ? edit : undefined),
     }),
     tabbed(app, route, TABS),
   ];

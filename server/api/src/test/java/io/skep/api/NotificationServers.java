@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -115,7 +116,8 @@ public final class NotificationServers implements AutoCloseable {
         var _ = output(ntfy(), "user", "add", "--role=admin", USER);
     }
 
-    private static String ntfy() {
+    /** Returns the path of the program. */
+    public static String ntfy() {
         return ROOT.resolve("usr/bin/ntfy").toString();
     }
 
@@ -172,6 +174,21 @@ public final class NotificationServers implements AutoCloseable {
     public List<Received> ntfyMessages() {
         try {
             return parse(poll());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns what a tap opens on the first message that has all these texts. */
+    public Optional<String> ntfyLink(String... texts) {
+        try {
+            for (String line : poll().lines().toList()) {
+                JsonView json = JsonView.read(line.getBytes(StandardCharsets.UTF_8));
+                if (Stream.of(texts).allMatch(json.text("message")::contains)) {
+                    return Optional.of(json.text("click"));
+                }
+            }
+            return Optional.empty();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -44,7 +44,7 @@ record JsonPost(URI url, Map<String, Object> body) {
                         "body", message.getBody(),
                         "time",
                                 Instant.ofEpochSecond(message.getTime().getSeconds())
-                                        .toString()));
+                                        .toString())).withLink("url", message);
     }
 
     private static JsonPost ntfy(URI url, Notification message) {
@@ -55,13 +55,15 @@ record JsonPost(URI url, Map<String, Object> body) {
                         "topic", path.substring(path.lastIndexOf('/') + 1),
                         "title", message.getTitle(),
                         "message", message.getBody(),
-                        "priority", isCritical(message) ? 4 : 3));
+                        "priority", isCritical(message) ? 4 : 3)).withLink("click", message);
     }
 
     /** Discord has no plain text, so this is a code block. Without {@code wait}, it does not report a lost message. */
     private static JsonPost discord(URI url, Notification message) {
         String text = text(message).replaceAll("`(?=`)", "`" + ZERO_WIDTH_SPACE);
-        String content = FENCE + "\n" + shorten(text, DISCORD_LENGTH_MAX - 2 * (FENCE.length() + 1)) + "\n" + FENCE;
+        String start = FENCE + "\n";
+        String end = "\n" + FENCE + linkLine(message);
+        String content = start + shorten(text, DISCORD_LENGTH_MAX - start.length() - end.length()) + end;
         String query = url.getRawQuery() == null ? "" : url.getRawQuery() + "&";
         return new JsonPost(
                 ChatUrls.query(url).containsKey("wait") ? url : onServer(url, url.getRawPath(), query + "wait=true"),
@@ -88,8 +90,8 @@ record JsonPost(URI url, Map<String, Object> body) {
         return new JsonPost(
                 url,
                 Map.of(
-                        "text", text,
-                        "mrkdwn", false,
+                        "text", text + linkLine(message),
+ "mrkdwn", false,
                         "link_names", false,
                         "unfurl_links", false,
                         "unfurl_media", false));
@@ -99,8 +101,8 @@ record JsonPost(URI url, Map<String, Object> body) {
     private static JsonPost telegram(URI url, Notification message) {
         String text = text(message);
         Map<String, Object> body = new HashMap<>(Map.of(
-                "text", text,
-                "entities", List.of(Map.of("type", "pre", "offset", 0, "length", text.length())),
+                "text", text + linkLine(message),
+ "entities", List.of(Map.of("type", "pre", "offset", 0, "length", text.length())),
                 "link_preview_options", Map.of("is_disabled", true)));
         ChatUrls.query(url).forEach((name, value) -> {
             switch (name) {
@@ -117,13 +119,30 @@ record JsonPost(URI url, Map<String, Object> body) {
     /** Gotify's app makes a sound from priority 4, and pops up from 8. */
     private static JsonPost gotify(URI url, Notification message) {
         String server = url.getRawPath().replaceFirst("(/message)?/?$", "");
+        Map<String, Object> extras = new HashMap<>(Map.of("client::display", Map.of("contentType", "text/plain")));
+        if (!message.getUrl().isEmpty()) {
+            extras.put("client::notification", Map.of("click", Map.of("url", message.getUrl())));
+        }
         return new JsonPost(
                 onServer(url, server + "/message", url.getRawQuery()),
                 Map.of(
                         "title", message.getTitle(),
-                        "message", message.getBody(),
-                        "priority", isCritical(message) ? 8 : 5,
-                        "extras", Map.of("client::display", Map.of("contentType", "text/plain"))));
+                        "message", message.getBody() + linkLine(message),
+ "priority", isCritical(message) ? 8 : 5,
+                        "extras", extras));
+    }
+
+    private JsonPost withLink(String field, Notification message) {
+        Map<String, Object> linked = new HashMap<>(body);
+        if (!message.getUrl().isEmpty()) {
+            linked.put(field, message.getUrl());
+        }
+        return new JsonPost(url, linked);
+    }
+
+    /** It belongs after a code block, in which it could not be clicked. */
+    private static String linkLine(Notification message) {
+        return message.getUrl().isEmpty() ? "" : "\n" + message.getUrl();
     }
 
     /** For the services without titles. Most bodies begin with theirs. */

@@ -53,7 +53,7 @@ final class MailDelivery {
         mail.setSubject(message.getTitle(), "UTF-8");
         mail.setSentDate(Date.from(Times.of(message.getTime())));
         mail.setHeader("Auto-Submitted", "auto-generated");
-        mail.setText(message.getBody(), "UTF-8");
+        mail.setText(message.getBody() + (message.getUrl().isEmpty() ? "" : "\n\n" + message.getUrl()), "UTF-8");
         try {
             if (settings.getUsername().isEmpty()) {
                 Transport.send(mail, recipients.toArray(Address[]::new));

@@ -1,5 +1,6 @@
 package io.skep.control.explain;
 
+import io.skep.control.notification.DashboardLinks;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Category;
 import io.skep.apitypes.finding.Finding.Severity;
@@ -56,6 +57,7 @@ public final class FindingCauses {
 
     private final ClusterState state;
     private final Instant now;
+    private final DashboardLinks links;
     private final List<Node> unavailable;
 
     /** The most important finding about the health of each node and service, by its ID. */
@@ -73,6 +75,7 @@ public final class FindingCauses {
     private FindingCauses(ClusterState state, List<Finding> findings, Instant now) {
         this.state = state;
         this.now = now;
+        this.links = new DashboardLinks(state);
         this.unavailable = state.nodes().values().stream()
                 .filter(node -> !isReady(node) || isDrained(node) || Nodes.blockingCondition(node) != null)
                 .sorted(Comparator.comparing(FindingCauses::isDrained))
@@ -250,7 +253,7 @@ public final class FindingCauses {
                 : Handling.NORMAL;
     }
 
-    private static ObservedProblem problem(Finding finding, List<Finding> effects, Handling handling) {
+    private ObservedProblem problem(Finding finding, List<Finding> effects, Handling handling) {
         Subject subject = finding.subject();
         List<String> details = new ArrayList<>(finding.details());
         Severity severity = finding.severity();
@@ -278,7 +281,7 @@ public final class FindingCauses {
                                 finding.hints().stream()
                                         .map(hint -> hint.text() + "\n" + hint.command())
                                         .toList())
-                        + "\nCode: " + JsonEnums.name(finding.code()),
+                        + "\nCode: " + JsonEnums.name(finding.code()), links.of(subject),
                 handling);
     }
 

@@ -39,6 +39,11 @@ public final class StackUpdates {
                 : "stack " + stack;
     }
 
+    /** Returns the name of a stack, or of a service outside any. */
+    public static String appName(String stack) {
+        return stack.startsWith(SINGLE_SERVICE) ? stack.substring(SINGLE_SERVICE.length()) : stack;
+    }
+
     /** Returns the unfinished update of a stack, or null. Takes constant time. */
     public static @Nullable StackUpdate active(ClusterState state, String stack) {
         StackUpdate update = state.stackUpdates().byName(stack);

@@ -1,5 +1,6 @@
 package io.skep.control.notification;
 
+import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -23,18 +24,18 @@ public final class NotificationOutbox {
      */
     public static void post(
             Transaction transaction, Instant now, String stack, String message, List<String> details, String fix) {
-        announce(transaction, now, StackUpdates.title(stack) + ": " + message, details, fix);
+        announce(transaction, now, Subject.stack(stack), StackUpdates.title(stack) + ": " + message, details, fix);
     }
 
     /** Like {@link #post}, for a notice whose headline names its subject. */
     public static void announce(
-            Transaction transaction, Instant now, String headline, List<String> details, String fix) {
+            Transaction transaction, Instant now, Subject subject, String headline, List<String> details, String fix) {
         Notification notice = NotificationText.message(
                 Notification.Event.NOTICE,
                 fix.isEmpty() ? Notification.Severity.INFO : Notification.Severity.WARNING,
                 headline,
                 NotificationText.describe(headline, details, List.of(fix)),
-                now);
+                now).toBuilder().setUrl(new DashboardLinks(transaction.state()).of(subject)).build();
         for (NotificationChannel channel :
                 transaction.state().notificationChannels().values()) {
             if (channel.getSettings().getType() != ChannelSettings.Type.HEARTBEAT) {

@@ -7,8 +7,9 @@ import io.skep.wire.Notification;
  *
  * @param key stays the same while the problem lasts, unlike its text
  * @param text the headline, the details and the fixes
+ * @param url see {@link DashboardLinks}
  */
-public record ObservedProblem(String key, Notification.Severity severity, String text, Handling handling) {
+public record ObservedProblem(String key, Notification.Severity severity, String text, String url, Handling handling) {
     public enum Handling {
         NORMAL,
         /** Expected for a while, as during an upgrade. Sent only if it lasts much longer than usual. */

@@ -2,6 +2,7 @@ package io.skep.control.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.control.model.Lookups;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
@@ -234,6 +235,33 @@ class NotificationScenarioTest {
         assertThat(NotificationCommands.require(cluster.state(), "phone").getOutboxList())
                 .extracting(notice -> notice.getSeverity() + " " + notice.getTitle())
                 .containsExactly("INFO service web: succeeded", "WARNING stack shop: failed");
+    }
+
+    @Test
+    void problemsResolutionsAndNoticesLinkToTheirApp() {
+        Service.Builder web = service("web", "oak");
+        web.getSpecBuilder().getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "my shop/@all");
+        create(web);
+        report(Severity.WARNING, "without a dashboard");
+        after(300);
+        assertThat(messages).extracting(Notification::getUrl).containsExactly("");
+
+        cluster.change(transaction -> {
+            Cluster.Builder served = Lookups.requireCluster(transaction.state()).toBuilder();
+            served.getProxyBuilder().setEnabled(true).setHttpsPort(8443).setDashboardHost("skep.home");
+            transaction.put(Kind.CLUSTER, served.build());
+            transaction.put(Kind.NOTIFICATION_CHANNEL, channel.toBuilder().setId("phone").build());
+            NotificationOutbox.post(transaction, now, "service:solo", "failed", List.of(), "");
+        });
+        assertThat(NotificationCommands.require(cluster.state(), "phone").getOutbox(0).getUrl()).isEqualTo("https://skep.home:8443/#/app/solo");
+
+        String page = "https://skep.home:8443/#/app/my%20shop%2F%40all";
+        others.add(new Finding(FindingCode.BACKUP_FAILED, Severity.WARNING, FindingSubjects.of(web.build()), "failed"));
+        after(300);
+        assertThat(messages).extracting(Notification::getUrl).containsExactly(page);
+        others.removeLast();
+        after(300);
+        assertThat(messages).extracting(Notification::getUrl).containsExactly(page);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.skep.api.status;
 
+import io.skep.control.notification.DashboardLinks;
+import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonOut;
@@ -136,7 +138,7 @@ public final class NotificationEndpoints {
                         "The notification channel " + name + " works.",
                         cluster.now())
                 .toBuilder()
-                .setId(name + "-" + UUID.randomUUID())
+                .setId(name + "-" + UUID.randomUUID()).setUrl(new DashboardLinks(cluster.localState()).of(Subject.CLUSTER))
                 .build();
         SendResult result = new NotificationSender(new HostCertificates(System.getenv())).send(settings, message);
         // No retry follows a mail that some recipients got, so its error would stay until the next message.

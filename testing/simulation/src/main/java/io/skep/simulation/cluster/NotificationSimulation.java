@@ -164,7 +164,7 @@ final class NotificationSimulation {
             }
             List<ObservedProblem> problems = present.stream()
                     .map(name -> new ObservedProblem(
-                            name, Notification.Severity.WARNING, name, ObservedProblem.Handling.NORMAL))
+                            name, Notification.Severity.WARNING, name, "", ObservedProblem.Handling.NORMAL))
                     .toList();
             Optional<UpdateNotifications.Progress> progress = ProblemTracker.advance(channel(), problems, now);
             if (progress.isPresent()) {

@@ -1,5 +1,6 @@
 package io.skep.control.volume.move;
 
+import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.common.ShellWords;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
@@ -188,7 +189,7 @@ public final class VolumeDrainer implements Loop {
         if (warning != null) {
             NotificationOutbox.announce(
                     transaction,
-                    now,
+                    now, new Subject("volume", name, name),
                     "volume " + name + ": a drain moves it to another architecture",
                     List.of(warning),
                     "move it back when its node is active again\nskep volume move " + name + " --to "

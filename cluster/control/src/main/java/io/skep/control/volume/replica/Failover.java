@@ -1,5 +1,6 @@
 package io.skep.control.volume.replica;
 
+import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.control.data.DataRecorder;
@@ -294,7 +295,7 @@ public final class Failover {
                         + primary + " keeps its newer files";
         NotificationOutbox.announce(
                 transaction,
-                now,
+                now, new Subject("volume", first.getName(), first.getName()),
                 (group.volumes().size() == 1 ? "volume " : "volumes ") + names + ": failed over from " + primary
                         + " to " + VolumeRecords.nodeName(state, PeriodicCopies.standbyId(first)),
                 List.of("node " + primary + " " + cause, loss),

@@ -1,5 +1,7 @@
 package io.skep.api;
 
+import io.skep.api.swarm.DeclaredSettingsEndpoint;
+import io.skep.api.proxy.NamePreviewEndpoint;
 import io.skep.api.app.AppEndpoints;
 import io.skep.api.auth.AccessEndpoints;
 import io.skep.api.auth.AuditLog;
@@ -145,6 +147,8 @@ public final class Routes {
                         (_, hint) -> hint)
                 .addTo(router);
         new ProxyCertificateEndpoints(new ClusterProvider(node), node).addTo(router);
+        new NamePreviewEndpoint(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
+        new DeclaredSettingsEndpoint(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), null).addTo(router);
         new LogSearchEndpoints(node, null).addTo(router);
         router.setInterceptor(new RemoteContainers(node, engineProvider));
@@ -218,6 +222,8 @@ public final class Routes {
                         hints)
                 .addTo(router);
         new ProxyCertificateEndpoints(new ClusterProvider(seen), node).addTo(router);
+        new NamePreviewEndpoint(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
+        new DeclaredSettingsEndpoint(new ClusterProvider(seen), new ClusterProvider(node)).addTo(router);
         new OwnAccessEndpoints(new ClusterProvider(node), caller).addTo(router);
         new LogSearchEndpoints(node, caller).addTo(router);
         router.setInterceptor(new AuthorizationFilter(node, caller, new RemoteContainers(node, engineProvider)));

@@ -146,7 +146,7 @@ final class RestrictedSpecs {
         to.clearNetworks().getTaskBuilder().clearNetworks().addAllNetworks(Lookups.networksOf(from));
     }
 
-    private static void setBoundPorts(ServiceSpec.Builder spec, List<BoundPort> ports) {
+    static void setBoundPorts(ServiceSpec.Builder spec, List<BoundPort> ports) {
         if (ports.equals(BoundPorts.of(spec.getTask()))) {
             return;
         }

@@ -122,10 +122,10 @@ final class LoginLabels {
                         + ", by which clients would bypass the login; " + fix);
     }
 
-    static List<String> warnings(ClusterState state, ServiceSpec spec) {
+    static List<String> warnings(ClusterState state, ClusterState whole, ServiceSpec spec) {
         List<ProxyRule> rules = ProxyRules.of(spec);
 
-        return Stream.of(unreachableLogin(state, spec), unknownUsers(state, rules))
+        return Stream.of(unreachableLogin(whole, spec), unknownUsers(state, rules))
                 .flatMap(List::stream)
                 .toList();
     }

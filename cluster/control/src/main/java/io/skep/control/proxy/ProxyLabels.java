@@ -90,6 +90,16 @@ public final class ProxyLabels {
         }
     }
 
+    /** Returns the values of each route, including the inherited ones. The first route has the empty name. */
+    static Map<String, Map<String, String>> values(ServiceSpec spec) {
+        Map<String, Map<String, String>> routes = new TreeMap<>();
+        RouteValues main = main(spec);
+        routes.put("", new TreeMap<>(main.values()));
+        named(of(spec)).forEach((name, own) -> routes.put(name, inheriting(main, name, own).values()));
+        routes.values().forEach(values -> values.keySet().retainAll(RouteValues.KEYS));
+        return routes;
+    }
+
     /** Returns the values of each named route. */
     private static Map<String, Map<String, String>> named(Map<String, String> labels) {
         Map<String, Map<String, String>> named = new TreeMap<>();

@@ -223,13 +223,13 @@ public final class ProxyResolver {
         }
     }
 
-    /** Returns warnings about the labels of an accepted spec that have no effect. */
-    public static List<String> warnings(ClusterState state, ServiceSpec spec) {
-        return Stream.concat(inactiveNames(state, spec).stream(), TraefikLabels.warnings(state, spec).stream())
+    /** Returns warnings about the labels of an accepted spec that have no effect. An operator's {@code state} lacks the dashboard's settings, so {@code whole} is unfiltered. */
+    public static List<String> warnings(ClusterState state, ClusterState whole, ServiceSpec spec) {
+        return Stream.concat(inactiveNames(state, whole, spec).stream(), TraefikLabels.warnings(state, spec).stream())
                 .toList();
     }
 
-    private static List<String> inactiveNames(ClusterState state, ServiceSpec spec) {
+    private static List<String> inactiveNames(ClusterState state, ClusterState whole, ServiceSpec spec) {
         String noEffect = "label " + SkepLabel.PROXY_HOST.key() + " has no effect";
         if (!spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())) {
             return List.of();
@@ -238,7 +238,7 @@ public final class ProxyResolver {
             return List.of(noEffect + " while the proxy is off; start it with \"skep proxy up\"");
         }
         return spec.hasProxy()
-                ? LoginLabels.warnings(state, spec)
+                ? LoginLabels.warnings(state, whole, spec)
                 : List.of(noEffect + ", because it was set while the proxy was off; see \"skep proxy status\"");
     }
 }

@@ -49,7 +49,7 @@ final class LoginLabelsTest {
                 .containsExactly("anna+ben", "anna+ben", "");
         assertThat(routes.getLast().hasOptions()).isFalse();
         assertThat(RouteFeatures.forOlderNodes(routes)).isEmpty();
-        assertThat(LoginLabels.warnings(leader.state(), spec))
+        assertThat(LoginLabels.warnings(leader.state(), leader.state(), spec))
                 .singleElement()
                 .asString()
                 .contains("skep dashboard up");
@@ -118,13 +118,13 @@ final class LoginLabelsTest {
     void warnsAdministratorsOfUnknownUsers() {
         addUsers("anna", "carla");
         ServiceSpec spec = create(spec("login=anna,Carla,dora", "b.host=b.home"));
-        assertThat(LoginLabels.warnings(leader.state(), spec))
+        assertThat(LoginLabels.warnings(leader.state(), leader.state(), spec))
                 .filteredOn(warning -> warning.contains("not found"))
                 .map(warning -> warning.split(";", 2)[0])
                 .containsExactly("login: user Carla not found (did you mean carla?)", "login: user dora not found");
         CallerPermissions other =
                 CallerPermissions.of(Access.newBuilder().setEnabled(true).build(), ApiCaller.getDefaultInstance());
-        assertThat(LoginLabels.warnings(AuthorizedView.of(leader.state(), other), spec))
+        assertThat(LoginLabels.warnings(AuthorizedView.of(leader.state(), other), leader.state(), spec))
                 .noneMatch(warning -> warning.contains("not found"));
     }
 

@@ -200,11 +200,11 @@ final class ProxyRoutesTest {
                 .putLabels("traefik.http.routers.a.rule", "Host(`a.org`) || Host(`b.org`)")
                 .putLabels("traefik.http.services.a.loadBalancer.server.port", "2283");
 
-        assertThat(ProxyResolver.warnings(leader.state(), service("shop_web").getSpec()))
+        assertThat(ProxyResolver.warnings(leader.state(), leader.state(), service("shop_web").getSpec()))
                 .singleElement()
                 .asString()
                 .contains("(authelia@docker)");
-        assertThat(ProxyResolver.warnings(leader.state(), alone.build()))
+        assertThat(ProxyResolver.warnings(leader.state(), leader.state(), alone.build()))
                 .singleElement()
                 .asString()
                 .endsWith("io.skep.proxy.host=a.org,b.org and io.skep.proxy.port=2283");

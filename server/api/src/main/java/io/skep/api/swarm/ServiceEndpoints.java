@@ -269,7 +269,7 @@ public final class ServiceEndpoints {
         warnings.addAll(LabelSpelling.warnings(state, service.getSpec()));
         warnings.addAll(ComposeBehaviour.warnings(service));
         warnings.addAll(HostOptionResolver.warnings(service.getSpec()));
-        warnings.addAll(ProxyResolver.warnings(state, service.getSpec()));
+        warnings.addAll(ProxyResolver.warnings(state, whole, service.getSpec()));
         warnings.addAll(ExposureWarnings.of(whole, service, LabelSpelling.ineffectiveRestrictions(service.getSpec())));
         warnings.addAll(UnservedPorts.warnings(state, service));
         warnings.addAll(WindowsWarnings.of(state, service.getSpec()));

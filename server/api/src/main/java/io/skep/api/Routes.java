@@ -1,7 +1,5 @@
 package io.skep.api;
 
-import io.skep.api.swarm.DeclaredSettingsEndpoint;
-import io.skep.api.proxy.NamePreviewEndpoint;
 import io.skep.api.app.AppEndpoints;
 import io.skep.api.auth.AccessEndpoints;
 import io.skep.api.auth.AuditLog;
@@ -36,6 +34,7 @@ import io.skep.api.http.Router;
 import io.skep.api.login.DashboardEndpoints;
 import io.skep.api.login.UserEndpoints;
 import io.skep.api.logs.LogSearchEndpoints;
+import io.skep.api.proxy.NamePreviewEndpoint;
 import io.skep.api.proxy.ProxyCertificateEndpoints;
 import io.skep.api.proxy.ProxyEndpoints;
 import io.skep.api.remote.ClusterBuildNodes;
@@ -47,6 +46,7 @@ import io.skep.api.status.NotificationEndpoints;
 import io.skep.api.status.StatusEndpoints;
 import io.skep.api.status.UsageEndpoints;
 import io.skep.api.swarm.BalanceEndpoints;
+import io.skep.api.swarm.DeclaredSettingsEndpoint;
 import io.skep.api.swarm.FloatingAddressEndpoints;
 import io.skep.api.swarm.ImageUpdateEndpoints;
 import io.skep.api.swarm.JobEndpoints;

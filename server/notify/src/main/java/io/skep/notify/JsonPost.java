@@ -35,27 +35,29 @@ record JsonPost(URI url, Map<String, Object> body) {
 
     private static JsonPost webhook(URI url, Notification message) {
         return new JsonPost(
-                url,
-                Map.of(
-                        "id", message.getId(),
-                        "event", message.getEvent().name().toLowerCase(Locale.ROOT),
-                        "severity", message.getSeverity().name().toLowerCase(Locale.ROOT),
-                        "title", message.getTitle(),
-                        "body", message.getBody(),
-                        "time",
-                                Instant.ofEpochSecond(message.getTime().getSeconds())
-                                        .toString())).withLink("url", message);
+                        url,
+                        Map.of(
+                                "id", message.getId(),
+                                "event", message.getEvent().name().toLowerCase(Locale.ROOT),
+                                "severity", message.getSeverity().name().toLowerCase(Locale.ROOT),
+                                "title", message.getTitle(),
+                                "body", message.getBody(),
+                                "time",
+                                        Instant.ofEpochSecond(message.getTime().getSeconds())
+                                                .toString()))
+                .withLink("url", message);
     }
 
     private static JsonPost ntfy(URI url, Notification message) {
         String path = url.getPath();
         return new JsonPost(
-                url.resolve("."),
-                Map.of(
-                        "topic", path.substring(path.lastIndexOf('/') + 1),
-                        "title", message.getTitle(),
-                        "message", message.getBody(),
-                        "priority", isCritical(message) ? 4 : 3)).withLink("click", message);
+                        url.resolve("."),
+                        Map.of(
+                                "topic", path.substring(path.lastIndexOf('/') + 1),
+                                "title", message.getTitle(),
+                                "message", message.getBody(),
+                                "priority", isCritical(message) ? 4 : 3))
+                .withLink("click", message);
     }
 
     /** Discord has no plain text, so this is a code block. Without {@code wait}, it does not report a lost message. */
@@ -90,20 +92,28 @@ record JsonPost(URI url, Map<String, Object> body) {
         return new JsonPost(
                 url,
                 Map.of(
-                        "text", text + linkLine(message),
- "mrkdwn", false,
-                        "link_names", false,
-                        "unfurl_links", false,
-                        "unfurl_media", false));
+                        "text",
+                        text + linkLine(message),
+                        "mrkdwn",
+                        false,
+                        "link_names",
+                        false,
+                        "unfurl_links",
+                        false,
+                        "unfurl_media",
+                        false));
     }
 
     /** Telegram finds mentions and commands in plain text too, but not in a {@code pre} entity. */
     private static JsonPost telegram(URI url, Notification message) {
         String text = text(message);
         Map<String, Object> body = new HashMap<>(Map.of(
-                "text", text + linkLine(message),
- "entities", List.of(Map.of("type", "pre", "offset", 0, "length", text.length())),
-                "link_preview_options", Map.of("is_disabled", true)));
+                "text",
+                text + linkLine(message),
+                "entities",
+                List.of(Map.of("type", "pre", "offset", 0, "length", text.length())),
+                "link_preview_options",
+                Map.of("is_disabled", true)));
         ChatUrls.query(url).forEach((name, value) -> {
             switch (name) {
                 case "chat_id" -> body.put(name, value);
@@ -126,10 +136,14 @@ record JsonPost(URI url, Map<String, Object> body) {
         return new JsonPost(
                 onServer(url, server + "/message", url.getRawQuery()),
                 Map.of(
-                        "title", message.getTitle(),
-                        "message", message.getBody() + linkLine(message),
- "priority", isCritical(message) ? 8 : 5,
-                        "extras", extras));
+                        "title",
+                        message.getTitle(),
+                        "message",
+                        message.getBody() + linkLine(message),
+                        "priority",
+                        isCritical(message) ? 8 : 5,
+                        "extras",
+                        extras));
     }
 
     private JsonPost withLink(String field, Notification message) {

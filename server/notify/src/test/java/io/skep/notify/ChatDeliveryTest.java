@@ -95,9 +95,19 @@ final class ChatDeliveryTest {
     @EnumSource(names = {"DISCORD", "SLACK", "TELEGRAM", "GOTIFY"})
     void theLongestMessageEndsWithItsLink(ChannelSettings.Type type) throws InterruptedException {
         String link = "https://skep.home/#/app/" + "a".repeat(356);
-        Notification message = NotificationText.message(Notification.Event.PROBLEM, Notification.Severity.CRITICAL, "t".repeat(999), "b".repeat(9999), Instant.EPOCH).toBuilder().setUrl(link).build();
+        Notification message = NotificationText.message(
+                        Notification.Event.PROBLEM,
+                        Notification.Severity.CRITICAL,
+                        "t".repeat(999),
+                        "b".repeat(9999),
+                        Instant.EPOCH)
+                .toBuilder()
+                .setUrl(link)
+                .build();
 
-        assertThat(new NotificationSender(new HostCertificates(Map.of())).send(channel(type, path(type)).build(), message)).isEqualTo(SendResult.SUCCESS);
+        assertThat(new NotificationSender(new HostCertificates(Map.of()))
+                        .send(channel(type, path(type)).build(), message))
+                .isEqualTo(SendResult.SUCCESS);
         assertThat(servers.messages.getLast().text()).endsWith("\n" + link);
     }
 

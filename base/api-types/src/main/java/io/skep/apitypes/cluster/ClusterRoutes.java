@@ -23,8 +23,12 @@ public final class ClusterRoutes {
     public static final ApiRoute<None, None, PendingChange> PENDING =
             ApiRoute.of("GET", "/skep/pending/{setting}").returns(PendingChange.class);
 
-    /** Returns the settings that the next {@code skep cluster apply} restores. Other users than administrators see only their followed stacks. */
-    public static final ApiRoute<None, None, DeclaredSettings> DECLARED = ApiRoute.of("GET", "/skep/declared-settings").returns(DeclaredSettings.class);
+    /**
+     * Returns the settings that the next {@code skep cluster apply} restores. Other users than administrators see only
+     * their followed stacks.
+     */
+    public static final ApiRoute<None, None, DeclaredSettings> DECLARED =
+            ApiRoute.of("GET", "/skep/declared-settings").returns(DeclaredSettings.class);
 
     private ClusterRoutes() {}
 }

@@ -34,7 +34,10 @@ public final class HttpsProxyRoutes {
             .returns(ProxyDetails.class);
 
     /** Previews a change of one of a service's names. {@code POST /services/{id}/update} makes it. */
-    public static final ApiRoute<NamePreview.Query, None, NamePreview> PREVIEW_NAME = ApiRoute.of("GET", "/skep/services/{id}/name-change").withQuery(NamePreview.Query.class).returns(NamePreview.class);
+    public static final ApiRoute<NamePreview.Query, None, NamePreview> PREVIEW_NAME = ApiRoute.of(
+                    "GET", "/skep/services/{id}/name-change")
+            .withQuery(NamePreview.Query.class)
+            .returns(NamePreview.class);
 
     /** Returns the private CA's root. The status is 404 if the cluster has none. */
     public static final ApiRoute<None, None, ProxyRootCertificate> CA =

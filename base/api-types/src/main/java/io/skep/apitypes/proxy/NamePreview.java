@@ -15,7 +15,14 @@ import java.util.Map;
  * @param widenings up to 20 warnings about <a href="../guides/exposure.md">restrictions that are weakened</a>
  * @param warnings about the resulting names, such as a login that nobody can reach
  */
-public record NamePreview(Map<String, String> setLabels, List<String> removeLabels, List<Integer> closePorts, boolean replacesTasks, List<ExposureChange> exposureChanges, List<String> widenings, List<String> warnings) {
+public record NamePreview(
+        Map<String, String> setLabels,
+        List<String> removeLabels,
+        List<Integer> closePorts,
+        boolean replacesTasks,
+        List<ExposureChange> exposureChanges,
+        List<String> widenings,
+        List<String> warnings) {
     /**
      * A name and its settings. An absent setting keeps its value, which a new name takes from the service's first one.
      *
@@ -27,5 +34,6 @@ public record NamePreview(Map<String, String> setLabels, List<String> removeLabe
      * @param login {@code none}, {@code all}, or comma-separated users
      * @param exempt {@code lan} if LAN clients need no login, or {@code none}
      */
-    public record Query(String host, String path, boolean remove, String port, String access, String login, String exempt) {}
+    public record Query(
+            String host, String path, boolean remove, String port, String access, String login, String exempt) {}
 }

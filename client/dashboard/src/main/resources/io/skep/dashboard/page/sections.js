@@ -48,6 +48,7 @@ export const SECTIONS = [
     icon: 'volumes',
     views: [
       { name: 'volumes', label: 'Volumes', load: () => import('./views/volumes.js') },
+      { name: 'backups', label: 'Backups', load: () => import('./views/backups.js') },
       { name: 'registry', label: 'Registry', load: () => import('./views/registry.js') },
       { name: 'resources', label: 'Resources', load: () => import('./views/resources.js') },
       { name: 'volume', load: () => import('./views/volume.js') },

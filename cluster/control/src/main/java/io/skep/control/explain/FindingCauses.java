@@ -1,6 +1,5 @@
 package io.skep.control.explain;
 
-import io.skep.control.notification.DashboardLinks;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Category;
 import io.skep.apitypes.finding.Finding.Severity;
@@ -15,6 +14,7 @@ import io.skep.control.model.DumpFailure;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.notification.DashboardLinks;
 import io.skep.control.notification.NotificationText;
 import io.skep.control.notification.ObservedProblem;
 import io.skep.control.notification.ObservedProblem.Handling;
@@ -281,7 +281,8 @@ public final class FindingCauses {
                                 finding.hints().stream()
                                         .map(hint -> hint.text() + "\n" + hint.command())
                                         .toList())
-                        + "\nCode: " + JsonEnums.name(finding.code()), links.of(subject),
+                        + "\nCode: " + JsonEnums.name(finding.code()),
+                links.of(subject),
                 handling);
     }
 

@@ -22,16 +22,29 @@ public record NameChange(ServiceSpec spec, List<Integer> closedPorts) {
         ServiceSpec named = NameEditor.apply(before, change);
         List<Integer> guarded = ProxyRules.of(ProxyLabels.parseIfValid(named)).stream()
                 .filter(rule -> rule.getOptions().hasLogin())
-                .map(rule -> rule.getPort() != 0 ? rule.getPort() : Integer.parseInt(named.getAnnotations().getLabelsOrThrow(SkepLabel.PROXY_PORT.key())))
+                .map(rule -> rule.getPort() != 0
+                        ? rule.getPort()
+                        : Integer.parseInt(named.getAnnotations().getLabelsOrThrow(SkepLabel.PROXY_PORT.key())))
                 .toList();
-        Predicate<PortConfig> bypasses = port -> port.getProtocol() == PortConfig.Protocol.TCP && guarded.contains(port.getTargetPort());
+        Predicate<PortConfig> bypasses =
+                port -> port.getProtocol() == PortConfig.Protocol.TCP && guarded.contains(port.getTargetPort());
         List<PortConfig> published = named.getEndpoint().getPortsList();
-        List<Integer> closed = published.stream().filter(bypasses).map(PortConfig::getTargetPort).distinct().toList();
+        List<Integer> closed = published.stream()
+                .filter(bypasses)
+                .map(PortConfig::getTargetPort)
+                .distinct()
+                .toList();
         ServiceSpec.Builder spec = named.toBuilder();
         if (!closed.isEmpty()) {
-            spec.getEndpointBuilder().clearPorts().addAllPorts(published.stream().filter(bypasses.negate()).toList());
+            spec.getEndpointBuilder()
+                    .clearPorts()
+                    .addAllPorts(published.stream().filter(bypasses.negate()).toList());
         }
-        RestrictedSpecs.setBoundPorts(spec, BoundPorts.of(named.getTask()).stream().filter(port -> !bypasses.test(BoundPorts.portConfig(port))).toList());
+        RestrictedSpecs.setBoundPorts(
+                spec,
+                BoundPorts.of(named.getTask()).stream()
+                        .filter(port -> !bypasses.test(BoundPorts.portConfig(port)))
+                        .toList());
         return new NameChange(spec.build(), closed);
     }
 }

@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The dashboard's pages that notifications link to. All are empty while the managers do not serve it. Not thread-safe. */
+/**
+ * The dashboard's pages that notifications link to. All are empty while the managers do not serve it. Not thread-safe.
+ */
 public final class DashboardLinks {
     /** With the longest title and body, this fits into Telegram's 4,096 characters. */
     private static final int LENGTH_MAX = 380;
@@ -26,7 +28,9 @@ public final class DashboardLinks {
     public DashboardLinks(ClusterState state) {
         DashboardSite site = DashboardSite.of(state);
         this.state = state;
-        this.home = site != null && NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES) ? site.origin() + "/" : "";
+        this.home = site != null && NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)
+                ? site.origin() + "/"
+                : "";
     }
 
     /** Returns the page of the subject's app or node, or else the first page. */
@@ -47,7 +51,10 @@ public final class DashboardLinks {
         if (servicesByVolume == null) {
             servicesByVolume = VolumeRecords.serviceNames(state);
         }
-        return servicesByVolume.getOrDefault(name, Set.of()).stream().findFirst().map(this::service).orElseGet(() -> page("volume", name));
+        return servicesByVolume.getOrDefault(name, Set.of()).stream()
+                .findFirst()
+                .map(this::service)
+                .orElseGet(() -> page("volume", name));
     }
 
     private String service(String name) {
@@ -60,7 +67,8 @@ public final class DashboardLinks {
     }
 
     private String page(String view, String name) {
-        String url = home + "#/" + view + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+        String url = home + "#/" + view + "/"
+                + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
         return url.length() > LENGTH_MAX ? home : url;
     }
 }

@@ -31,11 +31,14 @@ public final class NotificationOutbox {
     public static void announce(
             Transaction transaction, Instant now, Subject subject, String headline, List<String> details, String fix) {
         Notification notice = NotificationText.message(
-                Notification.Event.NOTICE,
-                fix.isEmpty() ? Notification.Severity.INFO : Notification.Severity.WARNING,
-                headline,
-                NotificationText.describe(headline, details, List.of(fix)),
-                now).toBuilder().setUrl(new DashboardLinks(transaction.state()).of(subject)).build();
+                        Notification.Event.NOTICE,
+                        fix.isEmpty() ? Notification.Severity.INFO : Notification.Severity.WARNING,
+                        headline,
+                        NotificationText.describe(headline, details, List.of(fix)),
+                        now)
+                .toBuilder()
+                .setUrl(new DashboardLinks(transaction.state()).of(subject))
+                .build();
         for (NotificationChannel channel :
                 transaction.state().notificationChannels().values()) {
             if (channel.getSettings().getType() != ChannelSettings.Type.HEARTBEAT) {

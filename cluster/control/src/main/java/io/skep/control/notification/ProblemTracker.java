@@ -138,14 +138,19 @@ public final class ProblemTracker {
                     .map(ObservedProblem::title)
                     .collect(Collectors.joining("\n", "Run \"skep status\" for the fixes of these:\n", "")));
         }
-        problems.forEach(
-                problem -> recordOf(problem).setAnnounced(problem.severity()).setTitle(problem.title()).setUrl(problem.url()));
+        problems.forEach(problem -> recordOf(problem)
+                .setAnnounced(problem.severity())
+                .setTitle(problem.title())
+                .setUrl(problem.url()));
         progress.addMessages(NotificationText.message(
-                event,
-                Collections.max(problems.stream().map(ObservedProblem::severity).toList()),
-                title(problems.stream().map(ObservedProblem::title).toList()),
-                String.join("\n\n", paragraphs),
-                now).toBuilder().setUrl(problems.getFirst().url()));
+                        event,
+                        Collections.max(
+                                problems.stream().map(ObservedProblem::severity).toList()),
+                        title(problems.stream().map(ObservedProblem::title).toList()),
+                        String.join("\n\n", paragraphs),
+                        now)
+                .toBuilder()
+                .setUrl(problems.getFirst().url()));
     }
 
     private String describe(ObservedProblem problem) {
@@ -168,7 +173,9 @@ public final class ProblemTracker {
         List<String> titles =
                 due.stream().map(problem -> "Resolved: " + problem.getTitle()).toList();
         progress.addMessages(
-                NotificationText.message(Event.RESOLVED, Severity.INFO, title(titles), String.join("\n", titles), now).toBuilder().setUrl(due.getFirst().getUrl()));
+                NotificationText.message(Event.RESOLVED, Severity.INFO, title(titles), String.join("\n", titles), now)
+                        .toBuilder()
+                        .setUrl(due.getFirst().getUrl()));
         for (TrackedProblem.Builder problem : due) {
             problem.clearAnnounced().clearTitle().clearUrl().setSince(Times.of(now));
             problem.setResolutions(Math.min(problem.getResolutions() + 1, QUIET_AFTER_RELAPSE.size()));

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -48,14 +47,16 @@ public final class NameEditor {
      */
     public static ServiceSpec apply(ServiceSpec spec, NamePreview.Query change) {
         if (!ProxySyntax.isHostPattern(change.host())) {
-            throw ProxyCommands.invalid("invalid name \"" + ControlCharacters.escape(change.host()) + "\": " + ProxySyntax.HOST_EXPECTED);
+            throw ProxyCommands.invalid(
+                    "invalid name \"" + ControlCharacters.escape(change.host()) + "\": " + ProxySyntax.HOST_EXPECTED);
         }
         NameEditor editor = new NameEditor(spec, change.host(), change.path());
         editor.fixPorts(change.port());
         if (change.remove()) {
             editor.remove();
         } else {
-            Map<String, String> settings = new TreeMap<>(Map.of(PORT, change.port(), ACCESS, change.access(), LOGIN, change.login(), EXEMPT, change.exempt()));
+            Map<String, String> settings = new TreeMap<>(Map.of(
+                    PORT, change.port(), ACCESS, change.access(), LOGIN, change.login(), EXEMPT, change.exempt()));
             settings.values().removeIf(String::isEmpty);
             editor.set(editor.find().orElseGet(() -> editor.add(change.port())), settings);
         }
@@ -63,26 +64,36 @@ public final class NameEditor {
     }
 
     private void fixPorts(String requested) {
-        String port = hosts(FIRST).isEmpty() && !requested.isEmpty() ? requested : Integer.toString(ProxyLabels.port(spec));
+        String port =
+                hosts(FIRST).isEmpty() && !requested.isEmpty() ? requested : Integer.toString(ProxyLabels.port(spec));
         routes.values().forEach(values -> values.putIfAbsent(PORT, port));
     }
 
     private Optional<String> find() {
-        return routes.keySet().stream().filter(route -> hosts(route).contains(host) && hasPath(route)).findFirst();
+        return routes.keySet().stream()
+                .filter(route -> hosts(route).contains(host) && hasPath(route))
+                .findFirst();
     }
 
     private void remove() {
-        removeHost(find().orElseThrow(() -> new CommandException(CommandException.Code.NOT_FOUND,
-                "service " + spec.getAnnotations().getName() + " does not have the name " + host + ControlCharacters.escape(path))));
+        removeHost(find().orElseThrow(() -> new CommandException(
+                CommandException.Code.NOT_FOUND,
+                "service " + spec.getAnnotations().getName() + " does not have the name " + host
+                        + ControlCharacters.escape(path))));
     }
 
     /** A further name for the first route gets its paths too, with their restrictions. */
     private String add(String port) {
-        boolean sameTarget = hasPath(FIRST) && (port.isEmpty() || port.equals(get(FIRST, PORT))) && !get(FIRST, REDIRECT).startsWith("http");
+        boolean sameTarget = hasPath(FIRST)
+                && (port.isEmpty() || port.equals(get(FIRST, PORT)))
+                && !get(FIRST, REDIRECT).startsWith("http");
         if (sameTarget) {
             for (String route : routes.keySet()) {
                 if (route.equals(FIRST) || !isWritten(route, HOST)) {
-                    setHosts(route, Stream.concat(hosts(route).stream(), Stream.of(host)).toList());
+                    setHosts(
+                            route,
+                            Stream.concat(hosts(route).stream(), Stream.of(host))
+                                    .toList());
                 }
             }
             return FIRST;
@@ -99,7 +110,8 @@ public final class NameEditor {
         for (String route : routes.keySet()) {
             boolean below = hosts(route).contains(host) && get(route, PATH).startsWith(path + "/");
             settings.forEach((key, value) -> {
-                boolean follows = below && !isWritten(route, key) && get(route, key).equals(get(target, key));
+                boolean follows =
+                        below && !isWritten(route, key) && get(route, key).equals(get(target, key));
                 if ((route.equals(target) || follows) && !get(route, key).equals(value)) {
                     changes.computeIfAbsent(route, _ -> new TreeMap<>()).put(key, value);
                 }
@@ -108,7 +120,8 @@ public final class NameEditor {
         changes.forEach((route, changed) -> values(separate(route)).putAll(changed));
     }
 
-    private boolean isWritten(String route, String key) { return spec.getAnnotations().containsLabels(label(route, key));
+    private boolean isWritten(String route, String key) {
+        return spec.getAnnotations().containsLabels(label(route, key));
     }
 
     /** Returns a route with the same settings that serves no other name. */
@@ -134,12 +147,15 @@ public final class NameEditor {
     private ServiceSpec result() {
         ServiceSpec.Builder result = spec.toBuilder();
         Annotations.Builder labels = result.getAnnotationsBuilder();
-        List<String> remaining = routes.keySet().stream().filter(route -> !hosts(route).isEmpty()).toList();
+        List<String> remaining = routes.keySet().stream()
+                .filter(route -> !hosts(route).isEmpty())
+                .toList();
         routes.keySet().forEach(route -> RouteValues.KEYS.forEach(key -> labels.removeLabels(label(route, key))));
         for (String route : remaining) {
             boolean first = route.equals(remaining.getFirst());
             for (String key : RouteValues.KEYS) {
-                String implied = first || key.equals(PATH) || key.equals(REDIRECT) ? unset(key) : get(remaining.getFirst(), key);
+                String implied =
+                        first || key.equals(PATH) || key.equals(REDIRECT) ? unset(key) : get(remaining.getFirst(), key);
                 if (!get(route, key).equals(implied) || isWritten(route, key)) {
                     labels.putLabels(label(first ? FIRST : route, key), get(route, key));
                 }
@@ -159,7 +175,10 @@ public final class NameEditor {
     }
 
     private List<String> hosts(String route) {
-        return Stream.of(get(route, HOST).toLowerCase(Locale.ROOT).split("[,\\s]+", -1)).filter(name -> !name.isEmpty()).distinct().toList();
+        return Stream.of(get(route, HOST).toLowerCase(Locale.ROOT).split("[,\\s]+", -1))
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .toList();
     }
 
     private boolean hasPath(String route) {

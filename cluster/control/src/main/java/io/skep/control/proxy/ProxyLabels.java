@@ -95,7 +95,9 @@ public final class ProxyLabels {
         Map<String, Map<String, String>> routes = new TreeMap<>();
         RouteValues main = main(spec);
         routes.put("", new TreeMap<>(main.values()));
-        named(of(spec)).forEach((name, own) -> routes.put(name, inheriting(main, name, own).values()));
+        named(of(spec))
+                .forEach((name, own) ->
+                        routes.put(name, inheriting(main, name, own).values()));
         routes.values().forEach(values -> values.keySet().retainAll(RouteValues.KEYS));
         return routes;
     }

@@ -223,7 +223,10 @@ public final class ProxyResolver {
         }
     }
 
-    /** Returns warnings about the labels of an accepted spec that have no effect. An operator's {@code state} lacks the dashboard's settings, so {@code whole} is unfiltered. */
+    /**
+     * Returns warnings about the labels of an accepted spec that have no effect. An operator's {@code state} lacks the
+     * dashboard's settings, so {@code whole} is unfiltered.
+     */
     public static List<String> warnings(ClusterState state, ClusterState whole, ServiceSpec spec) {
         return Stream.concat(inactiveNames(state, whole, spec).stream(), TraefikLabels.warnings(state, spec).stream())
                 .toList();

@@ -2,7 +2,6 @@ package io.skep.control.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.control.model.Lookups;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
@@ -13,6 +12,7 @@ import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.NotificationCommands;
 import io.skep.control.model.DumpFailure;
+import io.skep.control.model.Lookups;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.control.notification.ObservedProblem;
 import io.skep.control.notification.ObservedProblem.Handling;
@@ -250,10 +250,15 @@ class NotificationScenarioTest {
             Cluster.Builder served = Lookups.requireCluster(transaction.state()).toBuilder();
             served.getProxyBuilder().setEnabled(true).setHttpsPort(8443).setDashboardHost("skep.home");
             transaction.put(Kind.CLUSTER, served.build());
-            transaction.put(Kind.NOTIFICATION_CHANNEL, channel.toBuilder().setId("phone").build());
+            transaction.put(
+                    Kind.NOTIFICATION_CHANNEL,
+                    channel.toBuilder().setId("phone").build());
             NotificationOutbox.post(transaction, now, "service:solo", "failed", List.of(), "");
         });
-        assertThat(NotificationCommands.require(cluster.state(), "phone").getOutbox(0).getUrl()).isEqualTo("https://skep.home:8443/#/app/solo");
+        assertThat(NotificationCommands.require(cluster.state(), "phone")
+                        .getOutbox(0)
+                        .getUrl())
+                .isEqualTo("https://skep.home:8443/#/app/solo");
 
         String page = "https://skep.home:8443/#/app/my%20shop%2F%40all";
         others.add(new Finding(FindingCode.BACKUP_FAILED, Severity.WARNING, FindingSubjects.of(web.build()), "failed"));

@@ -2,6 +2,7 @@ package io.skep.control.exposure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.skep.apitypes.proxy.NamePreview.Query;
 import io.skep.control.proxy.ProxyLabels;
 import java.util.List;
@@ -14,7 +15,8 @@ class NameChangeTest {
     void aLoginClosesOnlyThePortsThatBypassIt() {
         stack.deploy("app:1", "8080:80 2222:22 127.0.0.1:8081:80");
         change(new Query("A.home", "", false, "80", "", "all", "none"));
-        assertThat(stack.exposure()).isEqualTo("a.home: all users on the LAN; port 2222/tcp: anyone who can reach a node");
+        assertThat(stack.exposure())
+                .isEqualTo("a.home: all users on the LAN; port 2222/tcp: anyone who can reach a node");
         assertThat(ProxyLabels.of(stack.web().getSpec())).hasSize(3);
 
         remove("a.home");
@@ -40,7 +42,13 @@ class NameChangeTest {
         stack.deploy("app:1", "host=a.home,b.home push.path=/push push.port=81 hook.path=/hook hook.login=none");
         login("b.home", "all");
         assertThat(stack.exposure().replace(" on the LAN", "").split("; ", -1))
-                .containsExactlyInAnyOrder("a.home: anyone", "a.home/push: anyone", "a.home/hook: anyone", "b.home: all users", "b.home/push: all users", "b.home/hook: anyone");
+                .containsExactlyInAnyOrder(
+                        "a.home: anyone",
+                        "a.home/push: anyone",
+                        "a.home/hook: anyone",
+                        "b.home: all users",
+                        "b.home/push: all users",
+                        "b.home/hook: anyone");
     }
 
     @Test

@@ -200,7 +200,8 @@ final class ProxyRoutesTest {
                 .putLabels("traefik.http.routers.a.rule", "Host(`a.org`) || Host(`b.org`)")
                 .putLabels("traefik.http.services.a.loadBalancer.server.port", "2283");
 
-        assertThat(ProxyResolver.warnings(leader.state(), leader.state(), service("shop_web").getSpec()))
+        assertThat(ProxyResolver.warnings(
+                        leader.state(), leader.state(), service("shop_web").getSpec()))
                 .singleElement()
                 .asString()
                 .contains("(authelia@docker)");

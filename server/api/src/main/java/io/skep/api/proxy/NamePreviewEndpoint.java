@@ -1,6 +1,5 @@
 package io.skep.api.proxy;
 
-import io.skep.store.ClusterState;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.JsonIn;
@@ -17,6 +16,7 @@ import io.skep.control.exposure.NameChange;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.DryRun;
+import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.Service;
@@ -27,7 +27,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** {@code GET /skep/services/{id}/name-change}: derives a service update, and tries it with the caller's permissions. */
+/**
+ * {@code GET /skep/services/{id}/name-change}: derives a service update, and tries it with the caller's permissions.
+ */
 public final class NamePreviewEndpoint {
     private final ClusterProvider asCaller;
     private final ClusterProvider unfiltered;
@@ -48,7 +50,10 @@ public final class NamePreviewEndpoint {
         Service current = ObjectLookup.find(run.state(), Kind.SERVICE, reference);
         NameChange change = NameChange.of(current.getSpec(), query);
         var _ = run.execute(Command.newBuilder()
-                .setUpdateService(UpdateServiceRequest.newBuilder().setServiceId(current.getId()).setServiceVersion(current.getMeta().getVersion()).setSpec(asSent(change.spec())))
+                .setUpdateService(UpdateServiceRequest.newBuilder()
+                        .setServiceId(current.getId())
+                        .setServiceVersion(current.getMeta().getVersion())
+                        .setSpec(asSent(change.spec())))
                 .build());
         Service updated = ObjectLookup.find(run.state(), Kind.SERVICE, current.getId());
         Map<String, String> before = current.getSpec().getAnnotations().getLabelsMap();
@@ -56,23 +61,34 @@ public final class NamePreviewEndpoint {
         Map<String, String> changed = new TreeMap<>(after);
         before.forEach(changed::remove);
         ClusterState whole = unfiltered.cluster().localState();
-ExposureDiff exposure = run.exposure();
+        ExposureDiff exposure = run.exposure();
         return new NamePreview(
                 changed,
-                before.keySet().stream().filter(key -> !after.containsKey(key)).sorted().toList(),
+                before.keySet().stream()
+                        .filter(key -> !after.containsKey(key))
+                        .sorted()
+                        .toList(),
                 change.closedPorts(),
-                !change.closedPorts().isEmpty() || !updated.getSpec().getTask().equals(current.getSpec().getTask()),
+                !change.closedPorts().isEmpty()
+                        || !updated.getSpec().getTask().equals(current.getSpec().getTask()),
                 exposure.changes(),
                 exposure.warnings(),
-                Stream.concat(ProxyResolver.warnings(run.state(), whole, updated.getSpec()).stream(), ExposureWarnings.of(whole, updated, List.of()).stream()).toList());
+                Stream.concat(
+                                ProxyResolver.warnings(run.state(), whole, updated.getSpec()).stream(),
+                                ExposureWarnings.of(whole, updated, List.of()).stream())
+                        .toList());
     }
 
     /** Returns a spec as a client's update brings it, without the fields that the leader derives. */
     private static ServiceSpec asSent(ServiceSpec spec) {
-        JsonView json = JsonOut.document(out -> ServiceJson.write(out, Service.newBuilder().setSpec(spec).build(), null));
-        ServiceSpec.Builder sent = ServiceJson.readSpec(JsonIn.of("Spec", json.at("Spec")), ApiVersion.NEWEST).toBuilder();
+        JsonView json = JsonOut.document(
+                out -> ServiceJson.write(out, Service.newBuilder().setSpec(spec).build(), null));
+        ServiceSpec.Builder sent =
+                ServiceJson.readSpec(JsonIn.of("Spec", json.at("Spec")), ApiVersion.NEWEST).toBuilder();
         if (spec.getTask().getContainer().hasPullOptions()) {
-            sent.getTaskBuilder().getContainerBuilder().setPullOptions(spec.getTask().getContainer().getPullOptions());
+            sent.getTaskBuilder()
+                    .getContainerBuilder()
+                    .setPullOptions(spec.getTask().getContainer().getPullOptions());
         }
         return sent.build();
     }

@@ -1,7 +1,5 @@
 package io.skep.api.status;
 
-import io.skep.control.notification.DashboardLinks;
-import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonOut;
@@ -12,11 +10,13 @@ import io.skep.apitypes.DryRunQuery;
 import io.skep.apitypes.None;
 import io.skep.apitypes.PutResult;
 import io.skep.apitypes.PutResult.Change;
+import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.notification.ChannelRequest;
 import io.skep.apitypes.notification.ChannelSummary;
 import io.skep.apitypes.notification.NotificationRoutes;
 import io.skep.control.command.NotificationCommands;
 import io.skep.control.notification.ChannelValidation;
+import io.skep.control.notification.DashboardLinks;
 import io.skep.control.notification.NotificationText;
 import io.skep.linux.HostCertificates;
 import io.skep.manager.ClusterAccess;
@@ -138,7 +138,8 @@ public final class NotificationEndpoints {
                         "The notification channel " + name + " works.",
                         cluster.now())
                 .toBuilder()
-                .setId(name + "-" + UUID.randomUUID()).setUrl(new DashboardLinks(cluster.localState()).of(Subject.CLUSTER))
+                .setId(name + "-" + UUID.randomUUID())
+                .setUrl(new DashboardLinks(cluster.localState()).of(Subject.CLUSTER))
                 .build();
         SendResult result = new NotificationSender(new HostCertificates(System.getenv())).send(settings, message);
         // No retry follows a mail that some recipients got, so its error would stay until the next message.

@@ -21,7 +21,8 @@ import java.util.zip.GZIPInputStream;
 /** {@code GET /skep/declared-settings}: reads the keys of the {@code cluster.yaml} among the owner's files. */
 public final class DeclaredSettingsEndpoint {
     private static final String FILE = "cluster.yaml";
-    private static final List<String> SECTIONS = List.of("backup", "notifications", "proxy", "registry", "stacks", "updates");
+    private static final List<String> SECTIONS =
+            List.of("backup", "notifications", "proxy", "registry", "stacks", "updates");
     private static final int BYTES_MAX = 16 << 20;
 
     private final ClusterProvider asCaller;
@@ -38,10 +39,13 @@ public final class DeclaredSettingsEndpoint {
 
     private Map<String, List<String>> visibleSections() {
         ClusterState visible = asCaller.cluster().read();
-        Map<String, List<String>> sections = sections(Lookups.requireCluster(unfiltered.cluster().localState()).getOwnerFiles());
+        Map<String, List<String>> sections = sections(
+                Lookups.requireCluster(unfiltered.cluster().localState()).getOwnerFiles());
         if (!visible.followedStacks().isUnfiltered()) {
             sections.keySet().retainAll(List.of("stacks"));
-            sections.replaceAll((_, names) -> names.stream().filter(name -> visible.followedStacks().get(name) != null).toList());
+            sections.replaceAll((_, names) -> names.stream()
+                    .filter(name -> visible.followedStacks().get(name) != null)
+                    .toList());
         }
         return sections;
     }
@@ -54,7 +58,11 @@ public final class DeclaredSettingsEndpoint {
             for (String name : SECTIONS) {
                 YamlValue section = file.get(name);
                 if (section != null) {
-                    sections.put(name, section instanceof YamlValue.Mapping keys ? List.copyOf(keys.members().keySet()) : List.of());
+                    sections.put(
+                            name,
+                            section instanceof YamlValue.Mapping keys
+                                    ? List.copyOf(keys.members().keySet())
+                                    : List.of());
                 }
             }
         } catch (IOException _) {

@@ -91,9 +91,10 @@ class HttpsViewTest {
             browser.press("Add a name");
             browser.fill("Name", "Photos.home");
             browser.fill("HTTP port in the container", "8080");
-            browser.awaitText("Serves photos at Photos.home for LAN clients");
+            browser.awaitText("https://photos.home: closed → anyone on the LAN");
             audit.check("https-add");
             browser.press("Add a name");
+            browser.press("Close");
             browser.awaitTextIn("a[href='https://photos.home']", "photos.home");
 
             Path downloads = Files.createDirectory(lab.state().resolve("downloads"));

@@ -24,6 +24,9 @@ const lastDay = ({ Host, Path }, metric) => (recordedUsage({ kind: 'route', rang
   .map((value) => value ?? 0)
   .reduce((sum, value) => sum + value, 0);
 
+/** @param {Api.ProxyRoute} route */
+const clients = ({ Access, Options }) => [Access === 'lan' ? 'LAN only' : 'public', Options.includes('login') && h('small', {}, 'with a login')];
+
 /**
  * @param {Api.ProxyRoute[]} routes
  * @param {(route: Api.ProxyRoute) => Parameters<typeof actionButtons>[0]} actionsOf
@@ -48,8 +51,8 @@ export const routeTable = (routes, actionsOf, { showService = false, whenEmpty =
       cell: (route) => (route.ServiceID ? link(route.Service, 'service', route.ServiceID) : route.Dashboard ? 'dashboard' : route.Target),
       sortKey: (route) => route.Service,
     },
-    { title: 'Clients', style: 'nowrap', cell: (route) => (route.Access === 'lan' ? 'LAN only' : 'public'), sortKey: (route) => route.Access },
-    { title: 'Certificate', cell: (route) => [route.Certificate, ' ', actionButtons(actionsOf(route))] },
+    { title: 'Clients', style: 'nowrap', cell: clients, sortKey: (route) => route.Access },
+    { title: 'Certificate', cell: (route) => route.Certificate },
     {
       title: 'Requests, 24 h',
       style: 'number',
@@ -57,5 +60,6 @@ export const routeTable = (routes, actionsOf, { showService = false, whenEmpty =
       sortKey: (route) => lastDay(route, 'Requests'),
     },
     { title: '5xx', style: 'number', cell: (route) => formatNumber(lastDay(route, 'ServerErrors')), sortKey: (route) => lastDay(route, 'ServerErrors') },
+    { title: 'Actions', style: 'buttons', cell: (route) => actionButtons(actionsOf(route)) },
   ],
 });

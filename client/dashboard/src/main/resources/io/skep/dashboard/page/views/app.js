@@ -15,6 +15,7 @@ import { serviceTable } from '../ui/service-table.js';
 import { historyCard, usageCard, usageCharts } from '../ui/usage-charts.js';
 import { dataTab } from './app-data.js';
 import { historyTab } from './app-history.js';
+import { namesCard } from './app-names.js';
 import { overviewTab } from './app-overview.js';
 import { shellTab } from './app-shell.js';
 
@@ -41,6 +42,7 @@ function usageTab({ name, services, summary }) {
 
 /** @param {App} app */
 const namesTab = (app) => [
+  namesCard(app),
   exposureCard(({ Type, Name }) => Type === 'service' && app.services.some(({ Spec }) => Spec.Name === Name), { showOwner: app.services.length > 1 }),
 ];
 

@@ -1,29 +1,14 @@
 // The channels through which the cluster reports problems.
 
-import { post } from '../lib/api.js';
+import { channelActions, channelForm } from '../actions/notification-actions.js';
 import { h } from '../lib/dom.js';
-import { capitalize, plural, shellQuote } from '../lib/format.js';
+import { capitalize, plural } from '../lib/format.js';
 import { poll } from '../lib/query.js';
-import { ADMIN_ONLY, currentUser } from '../state/permissions.js';
+import { currentUser } from '../state/permissions.js';
 import { actionButtons } from '../ui/action-dialog.js';
-import { badge, card, code, empty, pageHeader, relativeTime, whenLoaded } from '../ui/components.js';
+import { badge, card, empty, pageHeader, relativeTime, whenLoaded } from '../ui/components.js';
+import { declaredMark } from '../ui/declared-notice.js';
 import { table } from '../ui/table.js';
-
-/**
- * @param {Api.NotificationChannel} channel
- * @returns {import('../ui/action-dialog.js').Action}
- */
-const testChannel = ({ Name, Target }) => ({
-  label: 'Test',
-  subject: Name,
-  permission: ADMIN_ONLY,
-  preview: () => h('p', {}, `Sends a test message to ${Target}.`),
-  command: () => `skep notify test ${shellQuote(Name)}`,
-  run: async () => {
-    await post(`skep/notifications/${encodeURIComponent(Name)}/test`, {});
-    return `Sent a test message to ${Name}.`;
-  },
-});
 
 /** @param {Api.NotificationChannel} channel */
 const channelState = ({ Error, Pending }) => [
@@ -37,20 +22,21 @@ const channelTable = (channels) => table({
   label: 'Notification channels',
   rows: channels,
   key: (channel) => channel.Name,
-  whenEmpty: ['Nobody is notified of problems. Add a channel with ', code('skep notify add'), '.'],
+  whenEmpty: 'Nobody is notified of problems. Add a channel for your phone, a chat or a mailbox.',
   columns: [
-    { title: 'Channel', cell: (channel) => channel.Name },
+    { title: 'Channel', cell: ({ Name }) => [Name, declaredMark('notifications', Name)] },
     { title: 'Type', cell: (channel) => channel.Type },
     { title: 'Target', cell: (channel) => channel.Target },
     { title: 'State', cell: channelState },
     { title: 'Last sent', style: 'number', cell: (channel) => relativeTime(channel.LastSent) },
-    { title: 'Actions', style: 'buttons', cell: (channel) => actionButtons([testChannel(channel)]) },
+    { title: 'Actions', style: 'buttons', cell: (channel) => actionButtons(channelActions(channel)) },
   ],
 });
 
 export default function notificationsPage() {
+  const channels = currentUser().data?.Role === 'admin' && poll('skep/notifications').data;
   return [
-    pageHeader({ title: 'Notifications' }),
+    pageHeader({ title: 'Notifications', actions: channels && actionButtons([channelForm(channels)], 'primary') }),
     card('', whenLoaded(currentUser(), ({ Role }) =>
       (Role === 'admin' ? whenLoaded(poll('skep/notifications'), channelTable) : empty('Only administrators see the notification channels.')))),
   ];

@@ -1,6 +1,7 @@
 // One service: its diagnosis, update progress, tasks, settings and logs.
 
-import { addName, routeActions } from '../actions/proxy-actions.js';
+import { addName } from '../actions/name-actions.js';
+import { routeActions } from '../actions/proxy-actions.js';
 import { serviceActions } from '../actions/service-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize, compareText, plural } from '../lib/format.js';
@@ -70,7 +71,7 @@ export default function servicePage(route) {
     !isJob(service) && link('Availability', 'availability', stack || service.Spec.Name),
   ], ' · ');
   return [
-    pageHeader({ title: service.Spec.Name, parent: PARENT, status: observedStatus(service), subtitle, actions: actionBar([addName(service), ...serviceActions(service)]) }),
+    pageHeader({ title: service.Spec.Name, parent: PARENT, status: observedStatus(service), subtitle, actions: actionBar([addName({ name: service.Spec.Name, services: [service] }), ...serviceActions(service)]) }),
     tabs(route, { '': 'Details', logs: 'Logs' }),
     route.tab === 'logs' ? logViewer('service', service.ID) : details(service),
   ];

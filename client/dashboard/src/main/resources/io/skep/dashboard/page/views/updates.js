@@ -1,11 +1,13 @@
 // What the cluster updates by itself, and what happened.
 
+import { gitActions } from '../actions/git-actions.js';
 import { installImage, syncStack } from '../actions/update-actions.js';
 import { h } from '../lib/dom.js';
 import { plural, shortImage } from '../lib/format.js';
 import { followedStacks, imageUpdates, stackUpdates } from '../state/updates.js';
 import { actionButtons } from '../ui/action-dialog.js';
 import { card, code, link, pageHeader, relativeTime, whenLoaded } from '../ui/components.js';
+import { declaredKeys, declaredMark } from '../ui/declared-notice.js';
 import { table } from '../ui/table.js';
 import { outcome, shortCommit, updateHistory } from '../ui/update-tables.js';
 
@@ -33,9 +35,9 @@ const gitTable = (stacks) => table({
   label: 'Stacks from git',
   rows: stacks,
   key: (stack) => stack.Name,
-  whenEmpty: ['No stack follows a repository. Start with ', code('skep stack follow NAME URL'), '.'],
+  whenEmpty: 'No stack follows a repository.',
   columns: [
-    { title: 'Stack', cell: ({ Name }) => link(Name, 'stack', Name), sortKey: (stack) => stack.Name },
+    { title: 'Stack', cell: ({ Name }) => [link(Name, 'app', Name), declaredMark('stacks', Name)], sortKey: (stack) => stack.Name },
     { title: 'Repository', cell: (stack) => [stack.URL, h('small', {}, [stack.Branch, stack.Path].filter(Boolean).join(' · '))] },
     { title: 'Commit', cell: ({ AppliedCommit, Drift }) => [shortCommit(AppliedCommit), Drift.length > 0 && h('small', {}, plural(Drift.length, 'manual change'))] },
     { title: 'State', cell: (stack) => outcome(stack.State, stack.Error), sortKey: (stack) => stack.State },
@@ -46,8 +48,9 @@ const gitTable = (stacks) => table({
 export default function updatesPage() {
   return [
     pageHeader({ title: 'Updates' }),
-    card('Images', whenLoaded(imageUpdates(), ({ Services }) => imageTable(Services))),
-    card('Stacks from git', whenLoaded(followedStacks(), gitTable)),
+    card({ title: 'Images', aside: declaredKeys('updates') && h('small', {}, 'cluster.yaml sets the defaults') },
+      whenLoaded(imageUpdates(), ({ Services }) => imageTable(Services))),
+    card({ title: 'Stacks from git', aside: actionButtons(gitActions()) }, whenLoaded(followedStacks(), gitTable)),
     card('History', whenLoaded(stackUpdates(), (updates) => updateHistory(updates.filter(({ Plain }) => !Plain), { showStack: true }))),
   ];
 }

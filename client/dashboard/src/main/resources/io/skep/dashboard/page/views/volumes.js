@@ -17,7 +17,7 @@ const WARNINGS_MAX = 3;
 /** @param {Api.BackupStatus} status */
 const backupSummary = ({ Location, NextRun }) => (Location
   ? ['Backed up to ', code(Location), NextRun ? ['; next run ', relativeTime(NextRun)] : '; no schedule']
-  : ['No backup repository is configured. See ', code('skep backup configure'), '.']);
+  : ['No backup repository is configured. ', link('Set up backups', 'backups')]);
 
 /** @param {Api.Volume} volume */
 const nodesOf = ({ Kind, Node, NodeID, Copies }) => (Kind === 'local' ? Copies : NodeID ? [{ Node: Node ?? '', NodeID }] : []);

@@ -189,7 +189,8 @@ public final class VolumeDrainer implements Loop {
         if (warning != null) {
             NotificationOutbox.announce(
                     transaction,
-                    now, new Subject("volume", name, name),
+                    now,
+                    new Subject("volume", name, name),
                     "volume " + name + ": a drain moves it to another architecture",
                     List.of(warning),
                     "move it back when its node is active again\nskep volume move " + name + " --to "

@@ -295,7 +295,8 @@ public final class Failover {
                         + primary + " keeps its newer files";
         NotificationOutbox.announce(
                 transaction,
-                now, new Subject("volume", first.getName(), first.getName()),
+                now,
+                new Subject("volume", first.getName(), first.getName()),
                 (group.volumes().size() == 1 ? "volume " : "volumes ") + names + ": failed over from " + primary
                         + " to " + VolumeRecords.nodeName(state, PeriodicCopies.standbyId(first)),
                 List.of("node " + primary + " " + cause, loss),

@@ -1,0 +1,62 @@
+// The backup settings, and the latest result of each step.
+
+import { backupActions, retentionText, scheduleText } from '../actions/backup-actions.js';
+import { noticeLines } from '../actions/forms.js';
+import { h } from '../lib/dom.js';
+import { capitalize } from '../lib/format.js';
+import { ADMIN_ONLY, denialReason } from '../state/permissions.js';
+import { backupStatus } from '../state/volumes.js';
+import { actionBar } from '../ui/action-dialog.js';
+import { badge, card, code, empty, pageHeader, properties, quiet, relativeTime, whenLoaded } from '../ui/components.js';
+import { declaredMark } from '../ui/declared-notice.js';
+import { table } from '../ui/table.js';
+
+/**
+ * @param {Api.Item<Api.BackupStatus['Steps']>} step
+ * @returns {import('../state/model.js').Status}
+ */
+function stepStatus({ Running, Error, Overdue, Suspicion, LastSuccess }) {
+  const problem = (Error && 'failed') || (Overdue && 'overdue') || (Suspicion && 'suspect');
+  if (Running) {
+    return { label: 'running', tone: 'busy' };
+  }
+  if (problem) {
+    return { label: problem, tone: Error ? 'critical' : 'warning' };
+  }
+  return LastSuccess ? { label: 'ok', tone: 'ok' } : { label: 'waiting', tone: 'neutral' };
+}
+
+/** @param {Api.BackupStatus} status */
+const details = (status) => [
+  noticeLines('warning', status.Warnings),
+  card('Settings', properties([
+    ['Repository', [code(status.Location), declaredMark('backup', 'repository')]],
+    ['Schedule', [scheduleText(status.IntervalSeconds), declaredMark('backup', 'every', 'start')]],
+    ['Next run', relativeTime(status.NextRun)],
+    ['Retention', [capitalize(retentionText(status)), declaredMark('backup', 'keep-last', 'keep-daily', 'keep-weekly', 'keep-monthly')]],
+  ])),
+  card('Latest results', table({
+    label: 'Backup steps',
+    rows: status.Steps,
+    key: (step) => step.Name,
+    whenEmpty: 'Nothing has been backed up yet.',
+    columns: [
+      { title: 'Step', cell: (step) => capitalize(step.Name) },
+      {
+        title: 'Status',
+        cell: (step) => [badge(stepStatus(step)), step.Error && h('small', {}, capitalize(step.Error)), step.Suspicion && h('small', {}, `It ${step.Suspicion}`)],
+      },
+      { title: 'Last success', style: 'number', cell: (step) => relativeTime(step.LastSuccess) ?? quiet('never') },
+    ],
+  })),
+];
+
+export default function backupsPage() {
+  const result = backupStatus();
+  return [
+    pageHeader({ title: 'Backups', actions: result.data && actionBar(backupActions(result.data)) }),
+    denialReason(ADMIN_ONLY)
+      ? card('', empty('Only administrators see the backup settings.'))
+      : whenLoaded(result, (status) => (status.Location ? details(status) : card('', empty('Nothing is backed up yet. Backups go to a disk, an SFTP server or S3.')))),
+  ];
+}

@@ -135,6 +135,7 @@ declare namespace Api {
   interface StackPlan {
     Valid: boolean;
     Deployed: boolean;
+    FilesChanged: boolean;
     Fingerprint: string;
     Changes: StackChange[];
     Diagnostics: { Severity: 'note' | 'warning' | 'unsupported' | 'error'; Location: string; Key: string; Message: string }[];

@@ -19,6 +19,7 @@ import io.skep.wire.ProxyCertificate;
 import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
+import io.skep.wire.StackSource;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.VersionInfo;
@@ -256,6 +257,18 @@ public final class Kind<T extends Message> {
                     LogChange.KindCase.ACTIVITY_LEASE,
                     LogChange::getActivityLease,
                     (change, lease) -> change.setActivityLease(lease.toBuilder().clearMeta())));
+
+    public static final Kind<StackSource> STACK_SOURCE = register(
+            ObjectKind.OBJECT_KIND_STACK_SOURCE,
+            "stack source",
+            StackSource::getId,
+            source -> "",
+            StackSource::getMeta,
+            (source, meta) -> source.toBuilder().setMeta(meta).build(),
+            new LogField<>(
+                    LogChange.KindCase.STACK_SOURCE,
+                    LogChange::getStackSource,
+                    (change, source) -> change.setStackSource(source.toBuilder().clearMeta())));
 
     /**
      * The field of {@link LogChange} that carries an object, in the log and in snapshots.

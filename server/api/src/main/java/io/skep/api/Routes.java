@@ -61,6 +61,7 @@ import io.skep.api.swarm.ServiceLogEndpoints;
 import io.skep.api.swarm.StackCheckEndpoints;
 import io.skep.api.swarm.StackImageEndpoints;
 import io.skep.api.swarm.StackProgressEndpoints;
+import io.skep.api.swarm.StackSourceEndpoints;
 import io.skep.api.swarm.StackUpdateEndpoints;
 import io.skep.api.swarm.SwarmEndpoints;
 import io.skep.api.swarm.TaskEndpoints;
@@ -96,6 +97,7 @@ import io.skep.wire.ApiCaller;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -129,6 +131,7 @@ public final class Routes {
                         () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()))
                 .addTo(router);
         new FileTreeEndpoints(node, _ -> true).addTo(router);
+        new StackSourceEndpoints(new ClusterProvider(node), _ -> true).addTo(router);
         new StackImageEndpoints(
                         new ClusterProvider(node),
                         engineProvider,
@@ -199,13 +202,10 @@ public final class Routes {
                         status,
                         () -> CallerPermissions.of(node.access(), caller))
                 .addTo(router);
-        new FileTreeEndpoints(
-                        node,
-                        stack -> CallerPermissions.of(node.access(), caller)
-                                        .roleForStack(stack)
-                                        .getNumber()
-                                >= Role.OPERATOR_VALUE)
-                .addTo(router);
+        Predicate<String> operatesStack = stack ->
+                CallerPermissions.of(node.access(), caller).roleForStack(stack).getNumber() >= Role.OPERATOR_VALUE;
+        new FileTreeEndpoints(node, operatesStack).addTo(router);
+        new StackSourceEndpoints(new ClusterProvider(seen), operatesStack).addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new SettingProgressEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);

@@ -10,4 +10,9 @@ public record ClusterFeatures(int level) {
     public boolean allDeployments() {
         return level >= 7;
     }
+
+    /** Returns whether the managers store the Compose files of stacks. */
+    public boolean storesFiles() {
+        return level >= 7;
+    }
 }

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  *     to copy; implies {@code KeepFailed}
  * @param copyBeforeImage with {@code CopyIfCheap} and no services: only take the copy, because a one-off task is about
  *     to run this image
+ * @param source from feature level 7: the files to store with it, which needs the operator role for the stack; if
+ *     omitted, the stack keeps its files
  */
 public record DeploymentRequest(
         List<Service> services,
@@ -37,7 +39,8 @@ public record DeploymentRequest(
         @OmitEmpty boolean keepFailed,
         @OmitEmpty List<String> keepFailedServices,
         @OmitEmpty boolean copyIfCheap,
-        @OmitEmpty String copyBeforeImage) {
+        @OmitEmpty String copyBeforeImage,
+        @Nullable SourceUpdate source) {
     /**
      * A service to create or update.
      *

@@ -69,6 +69,20 @@ public final class DeploymentRoutes {
             .withQuery(DeploymentHistory.Query.class)
             .returns(DeploymentHistory.class);
 
+    /**
+     * Returns the <a href="../guides/stored-files.md">stored files</a> of a stack, with their variables, to its
+     * operators.
+     */
+    public static final ApiRoute<StoredSource.Query, None, StoredSource> SOURCE = ApiRoute.of(
+                    "GET", "/skep/stacks/{name}/source")
+            .withQuery(StoredSource.Query.class)
+            .returns(StoredSource.class);
+
+    /** Replaces the files of the current deployment, and changes no service. It needs feature level 7. */
+    public static final ApiRoute<None, SourceUpdate, None> PUT_SOURCE = ApiRoute.of("PUT", "/skep/stacks/{name}/source")
+            .takes(SourceUpdate.class)
+            .returnsNoBody(200);
+
     /** Shows how far a stack's services are from being healthy. */
     public static final ApiRoute<DeploymentProgress.Query, None, DeploymentProgress> PROGRESS = ApiRoute.of(
                     "GET", "/skep/stacks/{name}/progress")

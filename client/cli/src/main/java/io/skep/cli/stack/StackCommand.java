@@ -24,6 +24,7 @@ public final class StackCommand implements Runnable {
                 .addSubcommand(new StackConfigCommand(terminal))
                 .addSubcommand(new StackDeployCommand(terminal))
                 .addSubcommand(new StackDiffCommand(terminal))
+                .addSubcommand(new StackFetchCommand(terminal))
                 .addSubcommand(new StackListCommand(terminal))
                 .addSubcommand(new StackTasksCommand(terminal))
                 .addSubcommand(new StackRemoveCommand(terminal))

@@ -3,6 +3,7 @@ package io.skep.compose.adopt;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All that the deployment of an adopted project needs. It is saved as JSON, and contains secrets.
@@ -36,6 +38,7 @@ import java.util.stream.Stream;
  * @param services by their names in the cluster
  * @param anonymousVolumes the names in the cluster, by those in Docker
  * @param namedVolumes those with data on the host
+ * @param source the owner's files, if they are there
  */
 public record AdoptedStack(
         String name,
@@ -46,7 +49,8 @@ public record AdoptedStack(
         Map<String, String> variables,
         Map<String, Service> services,
         Map<String, String> anonymousVolumes,
-        List<String> namedVolumes) {
+        List<String> namedVolumes,
+        @Nullable StackFiles source) {
     /**
      * What a Compose file cannot say about a service.
      *
@@ -108,7 +112,7 @@ public record AdoptedStack(
                         .toList(),
                 Set.of(),
                 model.shipments(),
-                new StackModel.Local(false, List.of()));
+                new StackModel.Local(false, List.of(), source));
     }
 
     private StackModel.Service completed(

@@ -1,5 +1,6 @@
 package io.skep.compose.adopt;
 
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeNode;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a project's files say without the variables of the shell that started it.
@@ -89,6 +91,20 @@ record DeclaredProject(ComposeProject project, Set<UnsetVariable> unset, Set<Str
                 + (error.severity() == Diagnostic.Severity.UNSUPPORTED
                         ? error.message()
                         : error.message().replaceAll("(?s) ?\".*\"", ""));
+    }
+
+    /** Returns the files to store in the cluster, without the placeholders. */
+    @Nullable
+    StackFiles source(String host) {
+        if (!exists()) {
+            return null;
+        }
+        StackFiles source = project.source(host);
+        return source.withFiles(
+                source.files().stream()
+                        .filter(file -> required.isEmpty() || file.kind() != StackFiles.Kind.SHELL)
+                        .toList(),
+                source.omitted());
     }
 
     boolean exists() {

@@ -73,7 +73,8 @@ final class ProjectPlanner {
                 objects.variables(),
                 services,
                 anonymousVolumes,
-                namedVolumes());
+                namedVolumes(),
+                declared.source(docker.info().text("Name")));
     }
 
     /** Loading the description gives its values the same types and syntax as those of the files. */

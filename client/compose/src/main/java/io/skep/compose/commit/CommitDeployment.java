@@ -2,6 +2,7 @@ package io.skep.compose.commit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.certs.TextDecoder;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployOptions;
@@ -81,7 +82,13 @@ final class CommitDeployment {
             if (comparison.hasSameImages(built.images())) {
                 return repeated();
             }
-            plan = new StackPlanner(api, built.stack(), options(DeployOptions.Resolve.ALWAYS, logins), diagnostics)
+            StackFiles source =
+                    project.project().source("").withOrigin(new StackFiles.Origin("", "", request.commit()));
+            plan = new StackPlanner(
+                            api,
+                            built.stack().withSource(source),
+                            options(DeployOptions.Resolve.ALWAYS, logins),
+                            diagnostics)
                     .plan(built.images());
         } finally {
             diagnostics.all().forEach(diagnostic -> log.accept(diagnostic.toString()));

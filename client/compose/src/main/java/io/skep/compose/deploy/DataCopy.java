@@ -40,7 +40,8 @@ public final class DataCopy {
                 true,
                 List.of(),
                 true,
-                image);
+                image,
+                null);
         try {
             String id =
                     api.call(DeploymentRoutes.START.at(stack).withBody(request)).id();

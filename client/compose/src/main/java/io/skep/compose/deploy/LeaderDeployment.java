@@ -76,7 +76,8 @@ public final class LeaderDeployment {
                         .map(ServiceStep::name)
                         .toList(),
                 submission.copyIfCheap(),
-                "");
+                "",
+                plan.source() == null ? null : plan.source().update());
         return api.call(DeploymentRoutes.START.at(plan.name()).withBody(request));
     }
 

@@ -85,7 +85,8 @@ public final class RestartPlanner {
                         files.uploads(),
                         List.of(),
                         List.of(),
-                        List.of()))
+                        List.of(),
+                        null))
                 : Optional.empty();
     }
 

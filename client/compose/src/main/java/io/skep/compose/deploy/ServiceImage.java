@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** A service's image and its supported platforms. Without platforms, any node is eligible. */
 public record ServiceImage(String reference, List<Map<String, String>> platforms) {
-    static ServiceImage of(JsonView spec) {
+    public static ServiceImage of(JsonView spec) {
         return new ServiceImage(
                 spec.text(SpecEdits.TASK, SpecEdits.CONTAINER, "Image"),
                 spec.list(SpecEdits.TASK, "Placement", "Platforms").stream()

@@ -10,6 +10,7 @@ import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.apitypes.stack.StackRoutes;
+import io.skep.apitypes.stack.StoredSource;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.spec.StackModel;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The API client of {@code skep stack}. It reuses its connection, because a new one may need a TLS or ssh handshake.
@@ -45,12 +47,25 @@ public final class StackApi extends ApiClient {
     }
 
     /** Returns the deployments of a stack, newest first; none on a manager that does not know them. */
-    List<StackDeployment> deployments(String stack) throws IOException {
+    public List<StackDeployment> deployments(String stack) throws IOException {
         try {
             return call(DeploymentRoutes.LIST.at().withQuery(new StackDeployment.ListQuery(stack)));
         } catch (ApiStatusException e) {
             if (isUnsupported(e)) {
                 return List.of();
+            }
+            throw e;
+        }
+    }
+
+    /** Returns a stack's stored files, or null if a manager is too old for them or the caller may not read them. */
+    public @Nullable StoredSource source(String stack) throws IOException {
+        try {
+            StoredSource source = find(DeploymentRoutes.SOURCE.at(stack).withQuery(new StoredSource.Query("")));
+            return source != null && (source.project() != null || features().storesFiles()) ? source : null;
+        } catch (ApiStatusException e) {
+            if (isUnsupported(e)) {
+                return null;
             }
             throw e;
         }

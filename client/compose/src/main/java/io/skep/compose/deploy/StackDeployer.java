@@ -3,6 +3,7 @@ package io.skep.compose.deploy;
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.cluster.ClusterFeatures;
 import io.skep.apitypes.stack.DeploymentRequest.ObjectIds;
+import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
@@ -130,6 +131,7 @@ public final class StackDeployer {
             PlannedStates.apply(api, plan, progress);
             deployment.joinActive();
             objects.updateOtherStacks();
+            storeSource(plan);
             deployment.awaitAllServices();
             return;
         }
@@ -141,6 +143,7 @@ public final class StackDeployer {
                     && e.code() != ErrorCode.WIDENS_ACCESS
                     && !submission.safe()
                     && legacy.deployRejected(plan, objects, waiting, e)) {
+                storeSource(plan);
                 return;
             }
             throw deployment.cleanUpAfter(e);
@@ -148,6 +151,13 @@ public final class StackDeployer {
         deployment.follow(update, false, follower);
         if (!submission.safe()) {
             deployment.awaitAllServices();
+        }
+    }
+
+    private void storeSource(StackPlan plan) throws IOException {
+        StackPlan.SourceStep source = plan.source();
+        if (source != null && source.changed()) {
+            var _ = api.call(DeploymentRoutes.PUT_SOURCE.at(plan.name()).withBody(source.update()));
         }
     }
 }

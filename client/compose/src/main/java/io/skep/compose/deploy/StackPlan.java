@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.apitypes.service.RunState;
 import io.skep.apitypes.stack.ExposureChange;
+import io.skep.apitypes.stack.SourceUpdate;
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
@@ -11,12 +12,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The steps that bring a stack in line with its files. A manager has accepted them in a dry run.
  *
  * @param removals the services to prune
  * @param widenings warnings about the restrictions that it weakens
+ * @param source null if the stored files stay as they are
  */
 public record StackPlan(
         String name,
@@ -27,7 +30,8 @@ public record StackPlan(
         FileUploads uploads,
         List<LeftData> leftData,
         List<ExposureChange> exposure,
-        List<String> widenings) {
+        List<String> widenings,
+        @Nullable SourceStep source) {
     /**
      * A warning about a path that would no longer have its data.
      *
@@ -36,6 +40,13 @@ public record StackPlan(
      * @param ofOtherStack whether the data is that of a stack which may be this one under an earlier name
      */
     public record LeftData(String subject, String message, String source, boolean ofOtherStack) {}
+
+    /**
+     * The files to store.
+     *
+     * @param changed whether they have to be stored even if no service changes
+     */
+    public record SourceStep(SourceUpdate update, boolean changed) {}
 
     record NetworkStep(StackModel.Network network, StackChange change) {}
 
@@ -105,7 +116,11 @@ public record StackPlan(
     }
 
     StackPlan withServices(List<ServiceStep> steps) {
-        return new StackPlan(name, removals, networks, data, steps, uploads, leftData, exposure, widenings);
+        return new StackPlan(name, removals, networks, data, steps, uploads, leftData, exposure, widenings, source);
+    }
+
+    public StackPlan withSource(@Nullable SourceStep step) {
+        return new StackPlan(name, removals, networks, data, services, uploads, leftData, exposure, widenings, step);
     }
 
     /** Returns the plan without starting or stopping any deployed service. */

@@ -165,7 +165,7 @@ public final class StackPlanner {
             DeployedService current = deployed.get(candidate.service().name());
             services.add(current == null ? creation(candidate) : update(candidate, current, results.get(i), data));
         }
-        return new StackPlan(
+        StackPlan plan = new StackPlan(
                 stack.name(),
                 removals,
                 networks,
@@ -177,7 +177,9 @@ public final class StackPlanner {
                                 imageVolumes.leftData().stream())
                         .toList(),
                 dryRun.exposureChanges(),
-                dryRun.widenings());
+                dryRun.widenings(),
+                null);
+        return plan.withSource(new SourcePlanner(stack, plan, diagnostics).plan(api));
     }
 
     private List<StackChange> removals(Set<String> deployed) {

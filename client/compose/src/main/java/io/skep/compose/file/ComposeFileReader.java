@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,7 @@ final class ComposeFileReader {
             "network_mode", "; the service has its own route to the network");
 
     private final String directory;
-    private final Map<String, String> variables;
+    private final Function<String, @Nullable String> variables;
     private final Set<String> ignoredKeys;
     private final Diagnostics diagnostics;
     private final LoadBudget budget;
@@ -45,7 +46,7 @@ final class ComposeFileReader {
     /** @param directory the base of the file's relative paths */
     ComposeFileReader(
             String directory,
-            Map<String, String> variables,
+            Function<String, @Nullable String> variables,
             Set<String> ignoredKeys,
             Diagnostics diagnostics,
             LoadBudget budget,
@@ -196,7 +197,7 @@ final class ComposeFileReader {
 
     private String resolve(String path) {
         if (path.equals("~") || path.startsWith("~/") || path.startsWith("~\\")) {
-            String home = variables.getOrDefault("HOME", variables.get("USERPROFILE"));
+            String home = variables.apply(variables.apply("HOME") != null ? "HOME" : "USERPROFILE");
             if (home == null) {
                 throw new IllegalArgumentException("failed to expand ~ in " + path + ": the variable HOME is not set");
             }
@@ -398,10 +399,11 @@ final class ComposeFileReader {
     }
 
     private @Nullable String variable(String name, YamlPosition position) {
-        if (!variables.containsKey(name)) {
+        String value = variables.apply(name);
+        if (value == null) {
             unset.add(new UnsetVariable(name, position));
         }
-        return variables.get(name);
+        return value;
     }
 
     private static List<YamlValue> items(YamlValue value) {

@@ -6,8 +6,11 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Chooses the Compose files of a project for which the user has named none. */
 public final class ComposeFiles {
@@ -49,7 +52,7 @@ public final class ComposeFiles {
                         ? List.of(new ComposeSource(directory.describe(".env"), directory.readDecrypted(".env")))
                         : variableFiles;
         try {
-            return variables(sources, environment, diagnostics, new LoadBudget());
+            return variables(sources, environment, diagnostics, new LoadBudget(), _ -> {});
         } catch (YamlException e) {
             diagnostics.add(Severity.ERROR, e.position(), "", e.reason());
             throw new ComposeException(diagnostics.all());
@@ -58,13 +61,19 @@ public final class ComposeFiles {
 
     /** Merges files of variables, of which later ones win, with an environment that wins over them. */
     static Map<String, String> variables(
-            List<ComposeSource> sources, Map<String, String> environment, Diagnostics diagnostics, LoadBudget budget)
+            List<ComposeSource> sources,
+            Map<String, String> environment,
+            Diagnostics diagnostics,
+            LoadBudget budget,
+            Consumer<String> used)
             throws YamlException {
         Map<String, String> variables = new HashMap<>();
+        Function<String, @Nullable String> lookup = name -> {
+            used.accept(name);
+            return environment.getOrDefault(name, variables.get(name));
+        };
         for (ComposeSource source : sources) {
-            variables.putAll(
-                    new DotEnv(source, name -> environment.getOrDefault(name, variables.get(name)), diagnostics, budget)
-                            .parse(false));
+            variables.putAll(new DotEnv(source, lookup, diagnostics, budget).parse(false));
         }
         variables.putAll(environment);
         return variables;

@@ -1,5 +1,6 @@
 package io.skep.compose.file;
 
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.compose.file.Diagnostic.Severity;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;
@@ -31,6 +32,7 @@ public final class ComposeLoader {
 
     private final ComposeInput input;
     private final ProjectFiles files;
+    private final ProjectInputs inputs;
     private final Diagnostics diagnostics;
     private final LoadBudget budget = new LoadBudget();
     private final Set<UnsetVariable> unset = new LinkedHashSet<>();
@@ -41,6 +43,7 @@ public final class ComposeLoader {
     private ComposeLoader(ComposeInput input, Diagnostics diagnostics) {
         this.input = input;
         this.files = input.files();
+        this.inputs = new ProjectInputs(input);
         this.diagnostics = diagnostics;
     }
 
@@ -120,11 +123,16 @@ public final class ComposeLoader {
             profiles.addAll(List.of(
                     variables.getOrDefault("COMPOSE_PROFILES", "").strip().split("\\s*,\\s*", -1)));
         }
+        Set<String> listed = input.profiles().isEmpty() ? Set.copyOf(profiles) : Set.of();
+        inputs.addVariable("COMPOSE_PROFILES");
         for (String service : named) {
             ComposeNode services = root.get("services");
             String key = service.startsWith(name + "_") ? service.substring(name.length() + 1) : service;
             profiles.addAll(
                     services.get(service).or(services.get(key)).get("profiles").texts());
+        }
+        if (!profiles.equals(listed)) {
+            inputs.addProfiles(profiles);
         }
         Map<String, ComposeNode> active = new LinkedHashMap<>();
         Map<String, ComposeNode> inactive = new LinkedHashMap<>();
@@ -150,7 +158,8 @@ public final class ComposeLoader {
                 allProfiles,
                 variables,
                 unset,
-                files);
+                files,
+                inputs);
     }
 
     private String defaultName(Map<String, String> variables) throws YamlException {
@@ -188,16 +197,17 @@ public final class ComposeLoader {
     private List<ComposeSource> dotEnv(ComposeNode origin, String directory) throws YamlException {
         String path = ProjectPaths.resolve(directory, ".env");
         // In a Python project, .env may be the directory of a virtual environment.
-        return files.kind(path).isFile() ? sources(origin, List.of(path)) : List.of();
+        return files.kind(path).isFile() ? sources(origin, List.of(path), StackFiles.Kind.VARIABLES) : List.of();
     }
 
     private Map<String, String> variables(List<ComposeSource> sources, Map<String, String> environment)
             throws YamlException {
-        return ComposeFiles.variables(sources, environment, diagnostics, budget);
+        return ComposeFiles.variables(sources, environment, diagnostics, budget, inputs::addVariable);
     }
 
     /** Reads files, and reports an unreadable one at the key that references it. */
-    private List<ComposeSource> sources(ComposeNode origin, List<String> paths) throws YamlException {
+    private List<ComposeSource> sources(ComposeNode origin, List<String> paths, StackFiles.Kind kind)
+            throws YamlException {
         List<ComposeSource> sources = new ArrayList<>();
         for (String path : paths) {
             if (ProjectPaths.isRemote(path)) {
@@ -212,6 +222,7 @@ public final class ComposeLoader {
                 continue;
             }
             budget.spend(origin.position(), sources.getLast().content().length);
+            inputs.addFile(path, kind, sources.getLast().content());
         }
         return sources;
     }
@@ -273,12 +284,21 @@ public final class ComposeLoader {
     }
 
     private ComposeFileReader reader(String directory, Map<String, String> variables) {
-        return new ComposeFileReader(directory, variables, input.ignoredKeys(), diagnostics, budget, unset);
+        return new ComposeFileReader(
+                directory,
+                name -> {
+                    inputs.addVariable(name);
+                    return variables.get(name);
+                },
+                input.ignoredKeys(),
+                diagnostics,
+                budget,
+                unset);
     }
 
     private ComposeNode included(ComposeNode include, Map<String, String> variables) throws YamlException {
         List<String> paths = include.get("path").texts();
-        List<ComposeSource> sources = sources(include, paths);
+        List<ComposeSource> sources = sources(include, paths, StackFiles.Kind.COMPOSE);
         if (paths.isEmpty()) {
             diagnostics.error(include.get("path"), "the key is missing");
         }
@@ -288,8 +308,9 @@ public final class ComposeLoader {
         ComposeNode given = include.get("project_directory");
         String directory = given.isPresent() ? given.text() : files.directoryOf(paths.getFirst());
         ComposeNode variableFiles = include.get("env_file");
-        List<ComposeSource> own =
-                variableFiles.isSet() ? sources(variableFiles, variableFiles.texts()) : dotEnv(include, directory);
+        List<ComposeSource> own = variableFiles.isSet()
+                ? sources(variableFiles, variableFiles.texts(), StackFiles.Kind.VARIABLES)
+                : dotEnv(include, directory);
         enter(include, sources.getFirst().name());
         ComposeNode project = read(sources, directory, own.isEmpty() ? variables : variables(own, variables));
         open.removeLast();
@@ -308,7 +329,8 @@ public final class ComposeLoader {
         String path = reference.get("file").text();
         if (!path.isEmpty()) {
             if (!cache.containsKey(path)) {
-                for (Mapping document : documents(sources(reference.get("file"), List.of(path)))) {
+                for (Mapping document :
+                        documents(sources(reference.get("file"), List.of(path), StackFiles.Kind.COMPOSE))) {
                     cache.merge(path, reader(files.directoryOf(path), variables).read(document), ComposeMerge::merge);
                 }
             }
@@ -383,13 +405,14 @@ public final class ComposeLoader {
             Map<String, ComposeNode> into)
             throws YamlException {
         Function<String, @Nullable String> recording = name -> {
+            inputs.addVariable(name);
             String value = variables.apply(name);
             if (value == null) {
                 unset.add(new UnsetVariable(name, origin.position()));
             }
             return value;
         };
-        for (ComposeSource source : sources(origin, List.of(path))) {
+        for (ComposeSource source : sources(origin, List.of(path), StackFiles.Kind.VARIABLES)) {
             new DotEnv(source, recording, diagnostics, budget)
                     .parse(raw)
                     .forEach((name, value) ->

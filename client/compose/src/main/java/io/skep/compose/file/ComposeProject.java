@@ -1,5 +1,6 @@
 package io.skep.compose.file;
 
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.yaml.YamlWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +25,8 @@ public record ComposeProject(
         Set<String> profiles,
         Map<String, String> variables,
         Set<UnsetVariable> unsetVariables,
-        ProjectFiles files) {
+        ProjectFiles files,
+        ProjectInputs inputs) {
     /** The top-level key that protects the stack. Docker Compose ignores it. */
     public static final String PROTECT = "x-skep-protect";
 
@@ -77,7 +79,13 @@ public record ComposeProject(
                 profiles,
                 variables,
                 unsetVariables,
-                files);
+                files,
+                inputs);
+    }
+
+    /** Returns the files to store in the cluster. Those of configs are among them once the project is converted. */
+    public StackFiles source(String host) {
+        return inputs.toFiles(this, host);
     }
 
     /** Returns the project as plain values, with dollar signs escaped. */

@@ -4,7 +4,6 @@ import io.skep.apitypes.volume.UsedData;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,33 +42,6 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
 
     static final String UPGRADE = "this needs feature level " + LEVEL + " on all managers; upgrade Skep there";
 
-    /** Omits the {@link MountLabels} from services whose mounts are already deployed without these labels. */
-    public StackModel withoutNewMountLabels(StackModel stack) {
-        return new StackModel(
-                stack.name(),
-                stack.origin(),
-                stack.networks(),
-                stack.data(),
-                stack.services().stream().map(this::withoutNewMountLabels).toList(),
-                stack.inactiveServices(),
-                stack.shipments(),
-                stack.local());
-    }
-
-    private StackModel.Service withoutNewMountLabels(StackModel.Service service) {
-        JsonView deployed = specs.get(service.name());
-        if (deployed == null
-                || mounts(service.name()).isEmpty()
-                || MountLabels.ALL.stream().anyMatch(deployed.texts("Labels")::containsKey)) {
-            return service;
-        }
-        Map<String, String> labels = new LinkedHashMap<>(new JsonView(service.spec()).texts("Labels"));
-        MountLabels.ALL.forEach(labels::remove);
-        Map<String, Object> spec = new LinkedHashMap<>(service.spec());
-        spec.put("Labels", labels);
-        return new StackModel.Service(service.name(), service.origin(), spec, service.build());
-    }
-
     /**
      * Whether a service is deployed without {@link SkepLabel#VOLUMES}, and the volume policy has pinned all the given
      * volumes.
@@ -81,7 +53,7 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
                 && volumeMounts.stream().allMatch(mount -> pinnedVolumes.contains(mount.text("Source")));
     }
 
-    List<JsonView> mounts(String service) {
+    public List<JsonView> mounts(String service) {
         return task(service).list("ContainerSpec", "Mounts");
     }
 
@@ -161,11 +133,11 @@ public record DeployedStack(Map<String, JsonView> specs, boolean upgraded, Set<S
     }
 
     /** Returns the mounts of all services. */
-    Stream<JsonView> mounts() {
+    public Stream<JsonView> mounts() {
         return specs.keySet().stream().flatMap(service -> mounts(service).stream());
     }
 
-    Stream<JsonView> configs() {
+    public Stream<JsonView> configs() {
         return specs.keySet().stream().flatMap(service -> configs(service).stream());
     }
 

@@ -1,5 +1,6 @@
 package io.skep.compose.spec;
 
+import io.skep.common.HostIdentity;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostics;
@@ -59,6 +60,8 @@ public final class StackConverter {
         boolean onlyJobs = services.stream().allMatch(ProtectionLabel::isJob);
         services.replaceAll(service -> ProtectionLabel.addTo(project, service, onlyJobs));
         inPlace.report(mounts.shipments());
+        mounts.shipments().forEach(shipment -> project.inputs().omit(shipment.path()));
+        String host = binds.site().nodeNames().getOrDefault(binds.site().nodeId(), HostIdentity.hostname());
         StackModel model = new StackModel(
                 project.name(),
                 project.root().get("services"),
@@ -71,7 +74,8 @@ public final class StackConverter {
                 mounts.shipments(),
                 new StackModel.Local(
                         project.namesItself(),
-                        binds.mode() == RelativeBinds.SHIP ? AbsoluteSources.unshipped(project) : List.of()));
+                        binds.mode() == RelativeBinds.SHIP ? AbsoluteSources.unshipped(project) : List.of(),
+                        project.source(host)));
         diagnostics.requireNoErrors();
         return model;
     }

@@ -1,5 +1,6 @@
 package io.skep.compose.spec;
 
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.compose.file.ComposeNode;
 import java.util.List;
 import java.util.Map;
@@ -33,8 +34,24 @@ public record StackModel(
      *
      * @param namesStack whether the stack has the name of its directory or files
      * @param unshipped the absolute sources that have files there
+     * @param source the files to store with the deployment, if any
      */
-    public record Local(boolean namesStack, List<ComposeNode> unshipped) {}
+    public record Local(
+            boolean namesStack,
+            List<ComposeNode> unshipped,
+            @Nullable StackFiles source) {}
+
+    public StackModel withSource(@Nullable StackFiles source) {
+        return new StackModel(
+                name,
+                origin,
+                networks,
+                data,
+                services,
+                inactiveServices,
+                shipments,
+                new Local(local.namesStack(), local.unshipped(), source));
+    }
 
     /** A network, with the body of the request that creates it. */
     public record Network(String name, ComposeNode origin, boolean external, Map<String, Object> spec) {}

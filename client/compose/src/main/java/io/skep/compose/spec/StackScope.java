@@ -86,12 +86,15 @@ record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics di
     }
 
     /** Reads a file that may not be empty. After an error, the result is empty. */
-    byte[] read(ComposeNode origin, String path, int bytesMax, boolean decrypt) {
+    byte[] read(ComposeNode origin, String path, int bytesMax, boolean secret) {
         try {
-            byte[] content = decrypt
+            byte[] content = secret
                     ? project.files().readDecrypted(path)
                     : project.files().read(path);
             if (content.length > 0 && content.length <= bytesMax) {
+                if (!secret) {
+                    project.inputs().addConfig(path, content);
+                }
                 return content;
             }
             diagnostics.error(

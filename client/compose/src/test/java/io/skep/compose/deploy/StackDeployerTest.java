@@ -307,7 +307,8 @@ class StackDeployerTest {
         FileUploads none = new FileUploads("app", List.of(), () -> now);
 
         deployer.deploy(
-                new StackPlan("app", List.of(), List.of(), List.of(), List.of(), none, List.of(), List.of(), List.of()),
+                new StackPlan(
+                        "app", List.of(), List.of(), List.of(), List.of(), none, List.of(), List.of(), List.of(), null),
                 new Submission(true, "", ""),
                 waiting(true));
 

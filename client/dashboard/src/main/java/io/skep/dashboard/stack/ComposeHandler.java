@@ -2,38 +2,41 @@ package io.skep.dashboard.stack;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.skep.apitypes.json.JsonDecoder;
+import io.skep.apitypes.json.JsonEncoder;
+import io.skep.apitypes.stack.StackFiles;
+import io.skep.apitypes.stack.StoredSource;
 import io.skep.common.Digests;
 import io.skep.common.JsonView;
-import io.skep.compose.PastedStack;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
-import io.skep.compose.deploy.StackDiff;
+import io.skep.compose.deploy.StackDeployer;
+import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.edit.StackEdit;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.http.EngineConnection;
 import io.skep.http.JsonText;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Base64;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the stack editor's requests, through the public API and with the user's permissions. A Compose file from the
  * browser can read only the files that came with it, never this host's files or environment.
  *
- * <p>Requests have {@code Name}; {@code plan} and {@code deploy} also {@code Text}, {@code Files} (Base64 by name),
- * {@code Prune}, {@code PinDirectories} and {@code IgnoredKeys}. {@code deploy} needs the {@code Fingerprint} of a
- * plan, and changes nothing if the diff has changed since.
+ * <p>{@code open} takes a {@code Name}. {@code plan} and {@code deploy} take a {@link StackEdit.Request}.
+ * {@code deploy} also needs the {@code Fingerprint} of a plan, and changes nothing if the diff has changed since.
  */
 public final class ComposeHandler {
     /** The operations, which are the last part of the path. */
-    public static final Set<String> OPERATIONS = Set.of("export", "plan", "deploy");
+    public static final Set<String> OPERATIONS = Set.of("open", "plan", "deploy");
 
     private final EngineConnection.Dialer dialer;
 
@@ -48,91 +51,56 @@ public final class ComposeHandler {
      */
     public byte[] handle(String operation, byte[] body) throws IOException {
         JsonView request = JsonView.read(body);
-        Map<String, ?> response = operation.equals("export")
-                ? export(request.text("Name"))
-                : planOrDeploy(request, operation.equals("deploy"));
-        return JsonText.compact(response).getBytes(UTF_8);
-    }
-
-    private Map<String, ?> export(String stack) throws IOException {
-        String text;
         try (StackApi api = new StackApi(dialer)) {
-            text = StackExporter.export(
-                    stack, api.get("/services").list(), api.get("/networks").list());
+            Map<String, ?> response = operation.equals("open")
+                    ? open(api, request.text("Name"))
+                    : planOrDeploy(api, request, operation.equals("deploy"));
+            return JsonText.compact(response).getBytes(UTF_8);
         }
-        if (text.isEmpty()) {
-            throw new IOException("stack " + stack + " not found");
-        }
-        return Map.of("Text", text, "Warnings", losses(stack, text));
     }
 
-    /**
-     * Lists the service settings that Compose cannot express, by comparing the exported file with the deployed stack.
-     */
-    private List<String> losses(String stack, String text) {
-        List<String> warnings = new ArrayList<>();
-        try {
-            for (StackChange change : new PastedStack(stack, text, Map.of(), Map.of(), Set.of(), false, true)
-                    .diff(dialer)
-                    .changes()) {
-                if (change.action() != StackChange.Action.UNCHANGED) {
-                    String fields = change.fields().stream()
-                            .map(StackChange.Field::path)
-                            .collect(Collectors.joining(", "));
-                    warnings.add("even without edits, this file would " + lowerCase(change.action()) + " "
-                            + change.kind() + " " + change.name() + (fields.isEmpty() ? "" : ": " + fields));
-                }
+    private static Map<String, ?> open(StackApi api, String stack) throws IOException {
+        StoredSource stored = api.source(stack);
+        StackFiles files = StackEdit.editableFiles(stored);
+        StoredSource source = stored != null && files != null
+                ? stored
+                : new StoredSource(0, StackExporter.export(api, stack), List.of(), List.of());
+        return Map.of("Source", JsonEncoder.object(source), "Generated", files == null);
+    }
+
+    private static Map<String, ?> planOrDeploy(StackApi api, JsonView request, boolean deploy) throws IOException {
+        Diagnostics diagnostics = new Diagnostics();
+        try (StackEdit edit = new StackEdit(api, JsonDecoder.read(StackEdit.Request.class, request), diagnostics)) {
+            StackPlan plan = edit.plan();
+            String fingerprint = HexFormat.of()
+                    .formatHex(Digests.sha256()
+                            .digest((plan.changes() + " " + edit.replacesNewerFiles()).getBytes(UTF_8)));
+            boolean confirmed = deploy && fingerprint.equals(request.text("Fingerprint"));
+            if (confirmed) {
+                new StackDeployer(api, new ClientSideEngine(api, _ -> {}), _ -> {}).apply(plan);
             }
-        } catch (IOException e) {
-            warnings.add("failed to compare this file with the stack: " + e.getMessage());
-        }
-        return warnings;
-    }
-
-    private Map<String, ?> planOrDeploy(JsonView request, boolean deploy) throws IOException {
-        PastedStack stack = new PastedStack(
-                request.text("Name"),
-                request.text("Text"),
-                Map.of(),
-                files(request),
-                request.list("IgnoredKeys").stream().map(JsonView::text).collect(Collectors.toSet()),
-                request.flag("PinDirectories"),
-                request.flag("Prune"));
-        try {
-            StackDiff diff = stack.diff(dialer);
-            boolean confirmed = deploy && fingerprint(diff.changes()).equals(request.text("Fingerprint"));
-            StackDiff result = confirmed ? stack.deploy(dialer) : diff;
-            return plan(true, confirmed, result.changes(), result.notes());
+            return response(plan, fingerprint, confirmed, diagnostics.all());
         } catch (ComposeException e) {
-            return plan(false, false, List.of(), e.diagnostics());
+            return response(null, "", false, e.diagnostics());
         }
     }
 
-    private static Map<String, byte[]> files(JsonView request) throws IOException {
-        Map<String, byte[]> files = new HashMap<>();
-        for (Map.Entry<String, String> file : request.texts("Files").entrySet()) {
-            try {
-                files.put(file.getKey(), Base64.getDecoder().decode(file.getValue()));
-            } catch (IllegalArgumentException e) {
-                throw new IOException("invalid content of " + file.getKey() + ": expected Base64", e);
-            }
-        }
-        return files;
-    }
-
-    private static String fingerprint(List<StackChange> changes) {
-        return HexFormat.of()
-                .formatHex(Digests.sha256().digest(changes.toString().getBytes(UTF_8)));
-    }
-
-    private static Map<String, ?> plan(
-            boolean valid, boolean deployed, List<StackChange> changes, List<Diagnostic> diagnostics) {
+    private static Map<String, ?> response(
+            @Nullable StackPlan plan, String fingerprint, boolean deployed, List<Diagnostic> diagnostics) {
+        List<StackChange> changes = plan == null ? List.of() : plan.changes();
         return Map.of(
-                "Valid", valid,
-                "Deployed", deployed,
-                "Fingerprint", fingerprint(changes),
-                "Changes", changes.stream().map(ComposeHandler::toJson).toList(),
-                "Diagnostics", diagnostics.stream().map(ComposeHandler::toJson).toList());
+                "Valid",
+                plan != null,
+                "Deployed",
+                deployed,
+                "FilesChanged",
+                plan != null && plan.source() != null && plan.source().changed(),
+                "Fingerprint",
+                fingerprint,
+                "Changes",
+                changes.stream().map(ComposeHandler::toJson).toList(),
+                "Diagnostics",
+                diagnostics.stream().map(ComposeHandler::toJson).toList());
     }
 
     private static Map<String, ?> toJson(StackChange change) {

@@ -14,6 +14,9 @@ final class ComposeMapping {
 
     private final Map<String, @Nullable Object> entries = new LinkedHashMap<>();
 
+    /** A value that is interpolated. */
+    record Variable(String name) {}
+
     /** Sets a key, unless the value is null, false, zero or empty. */
     ComposeMapping put(String key, @Nullable Object value) {
         Object plain = plain(value);
@@ -79,6 +82,7 @@ final class ComposeMapping {
     private static @Nullable Object plain(@Nullable Object value) {
         return switch (value) {
             case ComposeMapping mapping -> mapping.entries;
+            case Variable variable -> "${" + variable.name() + "}";
             case JsonView view -> plain(view.value());
             case String text -> text.replace("$", "$$");
             case List<?> list -> list.stream().map(ComposeMapping::plain).toList();

@@ -1,5 +1,6 @@
 package io.skep.dashboard.stack;
 
+import io.skep.common.CredentialMask;
 import io.skep.common.JsonView;
 import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
@@ -67,11 +68,16 @@ final class ServiceExporter {
         return running.equals(original) || tagged.equals(original + ":latest") ? original : tagged;
     }
 
-    private Map<String, @Nullable String> environment() {
-        Map<String, @Nullable String> variables = new LinkedHashMap<>();
+    private Map<String, @Nullable Object> environment() {
+        Map<String, @Nullable Object> variables = new LinkedHashMap<>();
         for (JsonView variable : container.list("Env")) {
             String[] parts = variable.text().split("=", 2);
-            variables.put(parts[0], parts.length > 1 ? parts[1] : null);
+            String value = parts.length > 1 ? parts[1] : null;
+            variables.put(
+                    parts[0],
+                    value != null && CredentialMask.looksSensitive(variable.text())
+                            ? declarations.variable(parts[0], value)
+                            : value);
         }
         return variables;
     }

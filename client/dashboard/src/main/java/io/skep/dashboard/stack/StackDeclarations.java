@@ -17,6 +17,7 @@ final class StackDeclarations {
     private final Map<String, JsonView> networksByIdAndName = new HashMap<>();
     private final Map<String, Map<String, ComposeMapping>> sections = new HashMap<>();
     private final Map<List<String>, String> keysBySectionAndName = new HashMap<>();
+    private final Map<String, String> variables = new TreeMap<>();
 
     StackDeclarations(String stack, List<JsonView> networks) {
         this.stack = stack;
@@ -41,6 +42,21 @@ final class StackDeclarations {
         labels.remove(SkepLabel.NEAR_CONSTRAINTS.key());
         MountLabels.ALL.forEach(labels::remove);
         return labels;
+    }
+
+    /** Moves a value to {@code .env}. Services share a variable if they have the same name and value. */
+    ComposeMapping.Variable variable(String name, String value) {
+        String wanted = name.replaceAll("\\W|^(?=\\d|$|PWD$|COMPOSE_)", "_");
+        String free = wanted;
+        for (int suffix = 2; !variables.getOrDefault(free, value).equals(value); suffix++) {
+            free = wanted + "_" + suffix;
+        }
+        variables.put(free, value);
+        return new ComposeMapping.Variable(free);
+    }
+
+    Map<String, String> variables() {
+        return variables;
     }
 
     String networkName(String target) {

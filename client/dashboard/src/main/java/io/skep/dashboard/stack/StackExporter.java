@@ -1,36 +1,55 @@
 package io.skep.dashboard.stack;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.common.JsonView;
-import io.skep.compose.spec.StackModel;
+import io.skep.compose.deploy.StackApi;
+import io.skep.compose.file.SourceFiles;
 import io.skep.yaml.YamlWriter;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Generates a Compose file from a running stack. The cluster stores no Compose text: it would be out of date after
- * {@code docker service update}, missing after {@code docker stack deploy}, and could hold secrets.
- */
-final class StackExporter {
+/** Generates the files of a stack that has no stored ones, from its running services. */
+public final class StackExporter {
     private StackExporter() {}
 
+    public static StackFiles export(StackApi api, String stack) throws IOException {
+        List<JsonView> services = api.list("services", stack);
+        if (services.isEmpty()) {
+            throw new IOException("stack " + stack + " not found; see skep stack ls");
+        }
+        return export(stack, services, api.list("/networks"));
+    }
+
     /**
-     * Returns the file, or an empty text if the stack has no services.
+     * Returns a Compose file, and a {@code .env} with the variables that look like credentials.
      *
-     * @param services the response of {@code GET /services}
+     * @param services the stack's, as {@code GET /services} lists them
      * @param networks the response of {@code GET /networks}
      */
-    static String export(String stack, List<JsonView> services, List<JsonView> networks) {
+    static StackFiles export(String stack, List<JsonView> services, List<JsonView> networks) {
         StackDeclarations declarations = new StackDeclarations(stack, networks);
         Map<String, ComposeMapping> exported = new TreeMap<>();
         for (JsonView service : services) {
-            if (service.text("Spec", "Labels", StackModel.NAMESPACE).equals(stack)) {
-                ServiceExporter exporter = new ServiceExporter(declarations, service.at("Spec"));
-                exported.put(exporter.key(), exporter.export());
-            }
+            ServiceExporter exporter = new ServiceExporter(declarations, service.at("Spec"));
+            exported.put(exporter.key(), exporter.export());
         }
         ComposeMapping file = new ComposeMapping().put("services", exported);
         declarations.addTo(file);
-        return exported.isEmpty() ? "" : YamlWriter.write(file.toMap());
+        List<StackFiles.File> files = new ArrayList<>();
+        files.add(SourceFiles.file(
+                "compose.yaml",
+                StackFiles.Kind.COMPOSE,
+                YamlWriter.write(file.toMap()).getBytes(UTF_8)));
+        if (!declarations.variables().isEmpty()) {
+            files.add(SourceFiles.file(
+                    ".env", StackFiles.Kind.VARIABLES, SourceFiles.formatVariables(declarations.variables())));
+        }
+        return new StackFiles(
+                StackFiles.Origin.NONE, files, List.of("compose.yaml"), List.of(), List.of(), List.of(), List.of());
     }
 }

@@ -3,6 +3,7 @@ package io.skep.dashboard.stack;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.common.JsonView;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
@@ -106,6 +107,10 @@ class StackExporterTest {
     }
 
     private static String export(String name, StackModel stack) throws IOException {
+        return files(name, stack).files().getFirst().content().toStringUtf8();
+    }
+
+    private static StackFiles files(String name, StackModel stack) throws IOException {
         return StackExporter.export(
                 name,
                 json(stack.services().stream()
@@ -152,6 +157,20 @@ class StackExporterTest {
                   data: {}
                 """;
         assertThat(export("shop", convert(yaml))).isEqualTo(yaml);
-        assertThat(export("other", convert(yaml))).isEmpty();
+    }
+
+    @Test
+    void credentialsMoveToTheVariables() throws IOException {
+        StackModel stack = convert("""
+                services:
+                  a: {image: app, environment: {PASSWORD: "one $$1", TITLE: Shop}}
+                  b: {image: app, environment: {PASSWORD: two}}
+                """);
+
+        assertThat(export("shop", stack))
+                .contains("${PASSWORD}", "${PASSWORD_2}", "Shop")
+                .doesNotContain("one", "two");
+        assertThat(files("shop", stack).files().getLast().content().toStringUtf8())
+                .isEqualTo("PASSWORD=\"one \\$1\"\nPASSWORD_2=two\n");
     }
 }

@@ -27,6 +27,7 @@ import io.skep.wire.RegistryImage;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackSource;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
@@ -125,6 +126,8 @@ public final class AuthorizedView implements ClusterState.View {
                     case Config config -> shown(config);
                     case FollowedStack stack -> FollowPolicy.shown(rights, stack);
                     case StackUpdate update -> StackUpdatePolicy.shown(whole, rights, update);
+                    case StackSource source ->
+                        StackUpdatePolicy.denial(whole, rights, source.getStack()) == null ? source : null;
                     case RegistryImage image ->
                         rights.roleForRepository(RegistryNames.repository(image.getId()))
                                                 .getNumber()

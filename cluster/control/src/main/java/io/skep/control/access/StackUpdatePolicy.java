@@ -23,14 +23,17 @@ public final class StackUpdatePolicy {
             ClusterState state, CallerPermissions rights, ChangeStackUpdate change) {
         StackUpdate active = StackUpdates.active(state, change.getStack());
         boolean allowed = switch (change.getChangeCase()) {
-            // A key could claim the deployment of a commit.
-            case START -> change.getStart().getKey().isEmpty() && operates(state, rights, requested(change));
+            // A key could claim the deployment of a commit, and the files describe the whole stack.
+            case START ->
+                change.getStart().getKey().isEmpty()
+                        && !change.getStart().hasSource()
+                        && operates(state, rights, requested(change));
             // Another caller's deployment may return other services to earlier specs too.
             case CANCEL ->
                 active != null
                         && active.getCaller().getName().equals(rights.callerName())
                         && operates(state, rights, active);
-            case ROLL_BACK, DELETE_COPY, CHANGE_NOT_SET -> false;
+            case ROLL_BACK, DELETE_COPY, PUT_SOURCE, CHANGE_NOT_SET -> false;
         };
         return allowed ? null : denial(state, rights, change.getStack());
     }

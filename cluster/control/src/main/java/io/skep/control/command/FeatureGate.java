@@ -299,6 +299,8 @@ public final class FeatureGate {
         }
         if (change.getStart().getCopyIfCheap()) {
             return new Feature("a deployment by skep compose", FeatureLevel.DATA_ACTIVITIES);
+        } else if (change.hasPutSource() || change.getStart().hasSource()) {
+            return new Feature("storing the files of a stack", FeatureLevel.DATA_ACTIVITIES);
         } else if (change.hasDeleteCopy()) {
             return new Feature("deleting the copy of a safe update", FeatureLevel.OBSERVED_APPS);
         } else if (change.getRollBack().hasTo() || change.getRollBack().getSpecsOnly()) {

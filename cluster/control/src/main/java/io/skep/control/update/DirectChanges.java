@@ -120,6 +120,7 @@ public final class DirectChanges {
                 .addAllPrevious(UpdateRecords.snapshot(before, change.getStack()))
                 .getRequestBuilder()
                 .setPlain(true);
+        StackSources.inherit(transaction.state(), history, change);
         StackUpdate entry = summarized(transaction.state(), change.setFirst(change.getPreviousCount() == 0));
         // A deployment has old and new specs. The entry of a larger stack has none to return to.
         int bytesMax = (UpdateRecords.mebibytesMax(before, true) << 20) / 2;

@@ -12,6 +12,7 @@ import io.skep.store.Transaction;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
+import io.skep.wire.StackSource;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Direct;
 import io.skep.wire.StackUpdate.NodeWork.Copy;
@@ -76,6 +77,8 @@ final class HistoryReaper implements Loop {
             }
         } else if (event.after() instanceof StackUpdate update && update.hasFinishedAt()) {
             toCheck.add(update.getStack());
+        } else if (event.after() instanceof StackSource source) {
+            toCheck.add(source.getStack());
         } else if (event.after() == null
                 && event.before() instanceof Service service
                 && state.stackUpdates().size() > 0) {
@@ -94,7 +97,9 @@ final class HistoryReaper implements Loop {
             transaction.state().stackUpdates().values().forEach(update -> toCheck.add(update.getStack()));
         }
         while (!toCheck.isEmpty() && !transaction.isFull()) {
-            reap(transaction, now, toCheck.removeFirst());
+            String stack = toCheck.removeFirst();
+            reap(transaction, now, stack);
+            StackSources.reap(transaction, stack);
         }
         if (!fullNodes.isEmpty() && !reliefAt.isAfter(now)) {
             reliefAt = now.plus(RELIEF_PERIOD);

@@ -24,6 +24,7 @@ import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackSource;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.StartStackUpdate;
@@ -59,6 +60,7 @@ public final class StackUpdateCommands {
                     case CANCEL ->
                         cancel(transaction, now, update, change.getCancel().getForce());
                     case DELETE_COPY -> KeptCopies.delete(transaction, change.getStack(), change.getDeleteCopy());
+                    case PUT_SOURCE -> StackSources.replace(transaction, now, update, change.getPutSource());
                     case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
                 });
     }
@@ -97,6 +99,7 @@ public final class StackUpdateCommands {
             throw invalid("its origin and key are limited to " + TEXT_LENGTH_MAX + " characters");
         }
         update.setRequest(request.toBuilder()
+                        .clearSource()
                         .setAutomatic(automatic)
                         .setKeepFailed(request.getKeepFailed() || request.getCopyIfCheap())
                         // skep compose returns before the verdict.
@@ -119,7 +122,7 @@ public final class StackUpdateCommands {
                 || new TreeSet<>(update.getServicesList()).size() < update.getServicesCount()) {
             throw invalid("name at least one service, and each only once");
         }
-        return submit(transaction, now, update);
+        return submit(transaction, now, update, request.hasSource() ? request.getSource() : null);
     }
 
     /** It counts as an edit, so that a rollback of specs looks past it. */
@@ -143,11 +146,12 @@ public final class StackUpdateCommands {
             Transaction transaction, Instant now, StackUpdate.Builder update, ChangeStackUpdate.RollBack request) {
         requireIdle(transaction, now, update.getStack());
         return new RollbackTarget(transaction.state(), update, request).choose()
-                ? submit(transaction, now, update)
+                ? submit(transaction, now, update, null)
                 : "";
     }
 
-    private String submit(Transaction transaction, Instant now, StackUpdate.Builder update) {
+    private String submit(
+            Transaction transaction, Instant now, StackUpdate.Builder update, StackSource.@Nullable Request source) {
         ClusterState state = transaction.state();
         long timeoutSeconds = update.getRequest().getTimeout().getSeconds();
         boolean plain = update.getRequest().getPlain();
@@ -176,6 +180,10 @@ public final class StackUpdateCommands {
                 .addAllListeners(ExpectedPorts.observe(state, update.getStack()));
         UpdateChanges.record(state, state.services()::byName, after.services()::byName, update);
         BrokenVersions.record(state, now, history, update);
+        StackSources.inherit(state, history, update);
+        if (source != null) {
+            StackSources.attach(transaction, now, update, source);
+        }
         if (plain) {
             update.addAllNodes(ImagePulls.ofPlain(
                     state, after, requested, requested.getRequest().getCopyIfCheap()));

@@ -27,6 +27,7 @@ import io.skep.wire.RotateData;
 import io.skep.wire.SecretSpec;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackSource;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.UpdateVolume;
@@ -569,6 +570,70 @@ final class StackHistoryTest {
                 .putLabels(
                         "com.docker.stack.image", spec.getTask().getContainer().getImage());
         return spec;
+    }
+
+    @Test
+    void filesFollowTheDeploymentThatIsInEffect() {
+        finish(withFiles(plain(stateless("web", "app:1")), "one"), Phase.SUCCEEDED);
+        long first = last().getNumber();
+        assertThat(last().getRequest().hasSource())
+                .as("viewers read this record")
+                .isFalse();
+        run(change(ChangeStackUpdate.newBuilder().setPutSource(source("one, with a comment"))));
+        assertThat(last().getNumber()).isEqualTo(first);
+
+        finish(withFiles(plain(stateless("web", "app:2")), "two"), Phase.SUCCEEDED);
+        assertThat(files()).isEqualTo("two");
+        finish(withFiles(safe(stateless("web", BROKEN)), "three"), Phase.ROLLED_BACK);
+        assertThat(files()).isEqualTo("two");
+        finish(rollBack(first, false), Phase.SUCCEEDED);
+        assertThat(files()).isEqualTo("one, with a comment");
+
+        for (int version = 10; version < 23; version++) {
+            finish(plain(stateless("web", "app:" + version)), Phase.SUCCEEDED);
+        }
+        assertThat(numbers()).doesNotContain(first);
+        assertThat(files()).isEqualTo("one, with a comment");
+        assertThat(cluster.state().table(Kind.STACK_SOURCE).values())
+                .extracting(source -> source.getFiles().toStringUtf8())
+                .doesNotContain("two");
+
+        StackUpdates.services(cluster.state(), "shop").forEach(service -> cluster.remove(service.getId()));
+        pass(1);
+        assertThat(cluster.state().table(Kind.STACK_SOURCE).values()).isEmpty();
+    }
+
+    @Test
+    void filesAreBounded() {
+        for (int version = 1; version <= 5; version++) {
+            finish(
+                    withFiles(
+                            plain(stateless("web", "app:" + version)),
+                            String.valueOf(version).repeat(300_000)),
+                    Phase.SUCCEEDED);
+        }
+        assertThat(cluster.state().table(Kind.STACK_SOURCE).values())
+                .extracting(source -> source.getFiles().toStringUtf8().charAt(0))
+                .containsExactlyInAnyOrder('3', '4', '5');
+        assertThat(cluster.rejection(withFiles(plain(stateless("web", "app:6")), "6".repeat(600_000))))
+                .contains("the files are limited to 512 KiB");
+        assertThat(images()).contains("app:5");
+    }
+
+    private static StackSource.Request.Builder source(String files) {
+        return StackSource.Request.newBuilder().setFiles(ByteString.copyFromUtf8(files));
+    }
+
+    private static Command.Builder withFiles(Command.Builder command, String files) {
+        command.getChangeStackUpdateBuilder().getStartBuilder().setSource(source(files));
+        return command;
+    }
+
+    private String files() {
+        StackHistory history = new StackHistory(cluster.state(), "shop");
+        return Objects.requireNonNull(StackSources.of(cluster.state(), "shop", history, StackSources.current(history)))
+                .getFiles()
+                .toStringUtf8();
     }
 
     private void finish(Command.Builder command, Phase outcome) {

@@ -128,6 +128,8 @@ public final class RoutePermissions {
                 "DELETE /skep/followed-stacks/{name}",
                 "POST /skep/followed-stacks/{name}/sync",
                 "POST /skep/age-recipient",
+                "GET /skep/stacks/{name}/source",
+                "PUT /skep/stacks/{name}/source",
                 "POST /skep/stacks/{name}/updates",
                 "POST /skep/stacks/{name}/rollback",
                 "POST /skep/stacks/{name}/rollbacks",

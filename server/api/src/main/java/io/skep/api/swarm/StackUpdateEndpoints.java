@@ -150,6 +150,9 @@ public final class StackUpdateEndpoints {
         } else if (in.keepFailed() || !in.keepFailedServices().isEmpty()) {
             throw new ApiException(400, "a safe update is always undone if it fails; set Plain, or omit KeepFailed");
         }
+        if (in.source() != null) {
+            request.setSource(StackSourceEndpoints.toRequest(in.source()));
+        }
         if (in.objects() != null) {
             request.getObjectsBuilder()
                     .addAllCreatedIds(in.objects().created())
@@ -294,7 +297,7 @@ public final class StackUpdateEndpoints {
                 before.state(), state, surveyor.dataChanges().state(), service);
     }
 
-    private static StackDeployment describe(
+    static StackDeployment describe(
             ClusterState state,
             StackUpdate update,
             @Nullable Map<String, List<String>> warnings,

@@ -255,7 +255,7 @@ class DashboardTest {
         browser.press("shop");
         browser.press("Edit");
         browser.press("Preview changes");
-        browser.awaitText("No changes: the stack already matches this file.");
+        browser.awaitText("No changes: the stack stays as it is.");
         String exported = String.valueOf(browser.run("return document.querySelector('textarea').value"));
         assertThat(exported).contains("shop_key").doesNotContain("the content of the secret");
 
@@ -282,7 +282,7 @@ class DashboardTest {
         String compose = "services:\r\n  app:\r\n    image: bb:1\r\n    deploy:\r\n      replicas: ${COUNT}\r\n";
         browser.upload(Files.writeString(lab.state().resolve("compose.yaml"), compose, StandardCharsets.UTF_16));
         browser.upload(Files.writeString(lab.state().resolve(".env"), "COUNT=0\n"));
-        browser.awaitText(".env ×");
+        browser.awaitText("Read .env");
         browser.press("Preview changes");
         browser.awaitTextIn(".changes", "create service blog_app");
         browser.press("Deploy");
@@ -314,7 +314,7 @@ class DashboardTest {
 
         browser.press("Edit");
         browser.press("Preview changes");
-        browser.awaitText("No changes: the stack already matches this file.");
+        browser.awaitText("No changes: the stack stays as it is.");
         deployFromEditor(compose.formatted("echo no such table; false", 2), "update service wiki_app");
         browser.awaitText("the stack was rolled back");
         browser.awaitText("last log line: no such table");

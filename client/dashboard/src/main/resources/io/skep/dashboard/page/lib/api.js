@@ -172,7 +172,7 @@ export async function updateSpec(path, change, parameters) {
 }
 
 /**
- * @param {'export' | 'plan' | 'deploy'} operation
+ * @param {'open' | 'plan' | 'deploy'} operation
  * @param {object} request
  * @returns {Promise<any>}
  */

@@ -20,7 +20,7 @@ const changeItem = ({ Kind, Name, Action, Fields, RestartedTasks }) => h('li', {
     `Restarts ${plural(RestartedTasks.length, 'task')}: ${RestartedTasks.slice(0, TASKS_SHOWN).join(', ')}${RestartedTasks.length > TASKS_SHOWN ? ' …' : ''}`));
 
 /**
- * @param {'busy' | 'critical'} tone
+ * @param {'busy' | 'warning' | 'critical'} tone
  * @param {Api.StackPlan['Diagnostics']} entries
  */
 const diagnostics = (tone, entries) => entries.length > 0 && notice(tone, h('div', { class: 'prose' },
@@ -34,8 +34,8 @@ export function stackDiff(plan) {
   const changes = effectiveChanges(plan);
   const unchanged = plan.Changes.length - changes.length;
   return [
-    diagnostics('critical', plan.Diagnostics.filter((entry) => entry.Severity !== 'note')),
-    plan.Valid && changes.length === 0 && notice('ok', 'No changes: the stack already matches this file.'),
+    diagnostics(plan.Valid ? 'warning' : 'critical', plan.Diagnostics.filter((entry) => entry.Severity !== 'note')),
+    plan.Valid && changes.length === 0 && notice('ok', plan.FilesChanged ? 'Only the stored files change. No task restarts.' : 'No changes: the stack stays as it is.'),
     changes.length > 0 && h('ul', { class: 'changes' }, changes.map(changeItem)),
     changes.length > 0 && unchanged > 0 && h('p', {}, quiet(`${plural(unchanged, 'object')} unchanged.`)),
     diagnostics('busy', plan.Diagnostics.filter((entry) => entry.Severity === 'note')),

@@ -1,0 +1,90 @@
+package io.skep.compose.deploy;
+
+import io.skep.apitypes.stack.SourceUpdate;
+import io.skep.apitypes.stack.StackDeployment;
+import io.skep.apitypes.stack.StackFiles;
+import io.skep.apitypes.stack.StoredSource;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.SourceFiles;
+import io.skep.compose.spec.StackModel;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which files a deployment stores, and names the edits that it would undo. */
+record SourcePlanner(StackModel stack, StackPlan plan, Diagnostics diagnostics) {
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm 'UTC'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    StackPlan.@Nullable SourceStep plan(StackApi api) throws IOException {
+        StackFiles files = stack.local().source();
+        StoredSource stored = files == null ? null : api.source(stack.name());
+        if (files == null || stored == null) {
+            return null;
+        }
+        Map<String, StackChange> changes = plan.changes().stream()
+                .filter(change -> change.kind().equals("service") && change.action() != StackChange.Action.UNCHANGED)
+                .collect(Collectors.toMap(StackChange::name, change -> change));
+        stored.edits().forEach(edit -> warnIfUndone(edit, changes, stored.deployment()));
+        List<StackDeployment> direct =
+                stored.otherChanges().stream().filter(StackDeployment::edit).toList();
+        direct.stream()
+                .filter(entry -> entry.services().stream().anyMatch(changes::containsKey))
+                .forEach(entry -> diagnostics.note(
+                        stack.origin(),
+                        "unless the files have it too, deploying them undoes the change"
+                                + by(entry.user(), entry.startedAt()) + ": " + String.join("; ", entry.changes())));
+
+        boolean partial = stack.services().size() < stack.origin().members().size();
+        if (partial && !stored.edits().isEmpty()) {
+            // The other services still run as they were edited.
+            return null;
+        }
+        boolean changed =
+                !files.equals(stored.project()) || !stored.edits().isEmpty() || (!partial && !direct.isEmpty());
+        if (changed && files.files().isEmpty()) {
+            diagnostics.note(stack.origin(), SourceFiles.TOO_LARGE);
+        }
+        return new StackPlan.SourceStep(new SourceUpdate(files, false, List.of(), partial), changed);
+    }
+
+    /** An edit that the owner has copied to these files is no difference, and so gives no warning. */
+    private void warnIfUndone(StoredSource.Edit edit, Map<String, StackChange> changes, long deployment) {
+        List<String> undone = new ArrayList<>();
+        for (StoredSource.Change edited : edit.changes()) {
+            StackChange change = changes.get(edited.service());
+            if (change == null) {
+                continue;
+            }
+            List<String> fields = change.fields().stream()
+                    .map(StackChange.Field::path)
+                    .filter(edited.fields()::contains)
+                    .distinct()
+                    .toList();
+            if (edited.fields().isEmpty() && change.action() != StackChange.Action.UPDATE) {
+                undone.add((change.action() == StackChange.Action.CREATE ? "the removal" : "the addition")
+                        + " of service " + change.name());
+            } else if (!fields.isEmpty()) {
+                undone.add(String.join(", ", fields) + " of service " + change.name());
+            }
+        }
+        if (!undone.isEmpty()) {
+            diagnostics.warning(
+                    stack.origin(),
+                    "deploying these files undoes the dashboard edit" + by(edit.author(), edit.time()) + ": "
+                            + String.join("; ", undone) + ". To get the edited files, run: skep stack fetch "
+                            + stack.name() + " --deployment " + deployment);
+        }
+    }
+
+    private static String by(String author, Instant time) {
+        return (author.isEmpty() ? "" : " by " + author) + " of " + TIME.format(time);
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.skep.compose.edit;
+
+import org.jspecify.annotations.NullMarked;

@@ -70,9 +70,6 @@ public final class StackEdit implements Closeable {
         this.request = request;
         this.diagnostics = diagnostics;
         this.deployed = StackPlanner.deployed(api, request.name());
-        if (request.opened() == null && !deployed.specs().isEmpty()) {
-            throw new IOException("stack " + request.name() + " already exists; edit it, or choose another name");
-        }
         this.stored = api.source(request.name());
         this.base = Objects.requireNonNullElse(
                 editableFiles(stored), Objects.requireNonNullElse(request.opened(), request.edited()));
@@ -124,6 +121,10 @@ public final class StackEdit implements Closeable {
         StackPlan plan = new StackPlanner(api, stack, options, diagnostics)
                 .plan(model.keptImages())
                 .keepingStates();
+        // After the dry run, so that only those who may edit the stack get this advice.
+        if (request.opened() == null && !deployed.specs().isEmpty()) {
+            throw new IOException("stack " + request.name() + " already exists; edit it, or choose another name");
+        }
         plan.widenings().forEach(warning -> diagnostics.warning(edited.origin(), warning));
         return plan.withSource(source(edited, plan, original != null && editableFiles(stored) != null));
     }

@@ -71,11 +71,17 @@ final class ProxyFaults {
                 && !RouteProbes.isSuspended(state, service);
         this.rules = ProxyRules.of(service.getSpec());
         ProbeVerdict probed = routed || ProbeLabel.isOn(service) ? ProbeVerdict.of(state, service) : null;
-        this.verdict = probed == null || isInterrupted(state, service, now) ? null : probed;
+        this.verdict =
+                probed == null || isInterrupted(state, service, hasAnswered(probed.failure()), now) ? null : probed;
     }
 
     /** Returns whether a backup, a restore or a move has stopped or paused the service, or its stack's database. */
     static boolean isInterrupted(ClusterState state, Service service, Instant now) {
+        return isInterrupted(state, service, false, now);
+    }
+
+    /** @param answered whether its tasks have responded, which their own pause cannot explain */
+    private static boolean isInterrupted(ClusterState state, Service service, boolean answered, Instant now) {
         String stack = StackUpdates.stackOf(service);
         return (stack.isEmpty() ? List.of(service) : StackUpdates.services(state, stack))
                 .stream()
@@ -83,13 +89,27 @@ final class ProxyFaults {
                                 .flatMap(mount ->
                                         Stream.ofNullable(state.volumes().get(mount.name())))
                                 .anyMatch(volume -> volume.hasHold()
-                                        || (volume.hasJob() && interrupts(state, volume.getJob(), each, now))));
+                                        || (volume.hasJob()
+                                                && interrupts(
+                                                        state,
+                                                        volume.getJob(),
+                                                        each,
+                                                        answered && each.getId().equals(service.getId()),
+                                                        now))));
+    }
+
+    private static boolean hasAnswered(BackendFailure failure) {
+        return switch (failure.getKind()) {
+            case ERROR_STATUS, TLS, REFUSED -> true;
+            // A TLS handshake that times out is an invalid response.
+            case NO_TASK, NO_CONNECTION, NO_RESPONSE, INVALID_RESPONSE, UNKNOWN, UNRECOGNIZED -> false;
+        };
     }
 
     /** A pause that is too short for the task's node to report is also too short for a probe to. */
-    private static boolean interrupts(ClusterState state, VolumeJob job, Service user, Instant now) {
+    private static boolean interrupts(ClusterState state, VolumeJob job, Service user, boolean answered, Instant now) {
         boolean stops = job.getRestore() || job.getMode() == VolumeJob.Mode.STOP;
-        if (!stops && job.getMode() != VolumeJob.Mode.PAUSE) {
+        if (!stops && (answered || job.getMode() != VolumeJob.Mode.PAUSE)) {
             return false;
         }
         return switch (job.getPhase()) {

@@ -243,6 +243,14 @@ class ProxyOutageTest {
         volume.getJobBuilder().setPhase(VolumeJob.Phase.SUCCEEDED);
         cluster.change(transaction -> transaction.put(Kind.VOLUME, volume.build()));
         assertThat(findings()).isEmpty();
+        cluster.node(
+                "elm",
+                node -> node.getDescriptionBuilder()
+                        .getBackendFailuresBuilder(0)
+                        .setKind(BackendFailure.Kind.ERROR_STATUS)
+                        .setStatus(500));
+        assertThat(findings()).as("a paused task sends no error").hasSize(1);
+        probeFails("elm", "oak", Doubt.NONE);
         cluster.advance(Duration.ofSeconds(16));
         assertThat(findings()).hasSize(1);
     }

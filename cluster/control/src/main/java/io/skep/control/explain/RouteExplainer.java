@@ -95,9 +95,7 @@ public final class RouteExplainer {
         boolean found = false;
         for (Node node : visible.nodes().values()) {
             for (NodeConditionReport condition : ClusterConditions.of(visible, node)) {
-                if (node.getStatus().getState() == NodeStatus.State.READY
-                        && condition.getType().equals(NodeCondition.Type.PROXY.id())
-                        && condition.getSubject().split("[ /]", 2)[0].equals(route.getHost())) {
+                if (node.getStatus().getState() == NodeStatus.State.READY && isAbout(condition, route)) {
                     findings.add(
                             "node " + DisplayFormat.name(node),
                             ClusterStatus.finding(FindingSubjects.of(node), condition));
@@ -106,5 +104,12 @@ public final class RouteExplainer {
             }
         }
         return found;
+    }
+
+    private static boolean isAbout(NodeConditionReport condition, ProxyRoute route) {
+        return condition.getType().equals(NodeCondition.Type.DEVICE_ROUTE.id())
+                ? condition.getSubject().equals(RouteProbes.name(route))
+                : condition.getType().equals(NodeCondition.Type.PROXY.id())
+                        && condition.getSubject().split("[ /]", 2)[0].equals(route.getHost());
     }
 }

@@ -139,6 +139,7 @@ class DevicesAndKeysTest {
                 .containsPattern("shop_db +port 5432/tcp +anyone who can reach a node")
                 .containsPattern(address + " +https://old.home +anyone on the LAN");
         cluster.awaitResponse(manager.address(), "https://old.home", "no TLS connection");
+        assertThat(manager.skep("why", "old.home").expect()).contains("but requests fail", "--tls-legacy");
 
         manager.skep("access", "grant", "socket:otto", "operator", "--stack=shop")
                 .expect();

@@ -55,7 +55,12 @@ final class HostScenarios {
                     mountpoint -q $disk
                     fallocate -l 2G $disk/filler || head -c 64M /dev/zero >$disk/filler-rest || true
                     """, "rm $disk/filler*"),
-            script("disk-frozen", Effect.OUTAGE, "mountpoint -q $disk; fsfreeze -f $disk", "fsfreeze -u $disk"),
+            // Only a client's request writes. Skep does not, because that would keep disks awake.
+            script(
+                    "disk-frozen",
+                    Effect.OUTAGE_UNDER_LOAD,
+                    "mountpoint -q $disk; fsfreeze -f $disk",
+                    "fsfreeze -u $disk"),
             // The host has its own PID namespace. Skep may have replaced the process by the end of the round.
             script(
                     "proxy-frozen",

@@ -1,4 +1,5 @@
 // The application of bin/owner-faults --faults, on port 3000. The file in its argument names its present behaviour.
+import { createHash } from 'node:crypto';
 import { Resolver } from 'node:dns/promises';
 import { readFileSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
@@ -44,7 +45,9 @@ const behaviours = {
 const server = http.createServer((request, response) => (behaviours[mode()] ?? ok)(response));
 server.on('upgrade', (request, socket) => {
   socket.on('error', () => socket.destroy());
-  socket.end('HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\ncomplete');
+  // HAProxy rejects a handshake without this proof (RFC 6455).
+  const accept = createHash('sha1').update(`${request.headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64');
+  socket.end(`HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\ncomplete`);
 });
 const debug = net.createServer((socket) => socket.destroy());
 // Port 3001 is the same server, but it can accept a connection without reading from it.

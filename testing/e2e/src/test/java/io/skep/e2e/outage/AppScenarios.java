@@ -4,6 +4,8 @@ import static io.skep.e2e.outage.OutageLab.filter;
 import static io.skep.e2e.outage.OutageLab.removeFilter;
 import static io.skep.e2e.outage.OutageLab.run;
 
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.StatusEntry;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.outage.Scenario.Effect;
 import java.util.List;
@@ -36,8 +38,8 @@ final class AppScenarios {
                     "device-silent",
                     Effect.OUTAGE,
                     OutageApp::asDevice,
-                    app -> run(app.cluster.lanHost, filter("device", "input", "tcp dport " + app.port + " drop")),
-                    app -> run(app.cluster.lanHost, removeFilter("device"))),
+                    app -> run(app.cluster.lanHost, filter("silence", "input", "tcp dport " + app.port + " drop")),
+                    app -> run(app.cluster.lanHost, removeFilter("silence"))),
             scenario(
                     "task-firewall",
                     Effect.OUTAGE,
@@ -158,13 +160,15 @@ final class AppScenarios {
     private static List<Entrance> behindLogin(OutageApp app) {
         app.cluster.skep("dashboard", "up", "skep.home");
         app.cluster.skep("dashboard", "invite", "guest", "--role=guest");
+        // A token needs its app's route.
+        app.with("--label=io.skep.proxy.login=all").routed();
         String header = app.cluster
                 .skep("user", "token", "guest", app.name + ".home")
                 .lines()
                 .filter(line -> line.startsWith("Skep-Token:"))
                 .findFirst()
                 .orElseThrow();
-        return app.clientsSend(header).with("--label=io.skep.proxy.login=all").routed();
+        return app.clientsSend(header).entrances(Entrance.HTTPS);
     }
 
     private static List<Entrance> webSocket(OutageApp app) {
@@ -221,6 +225,11 @@ final class AppScenarios {
         return app.with("--network=inner", "--env=BACKEND=" + backend.name)
                 .running("/usr/sbin/haproxy", "-db", "-f", "/app/front.cfg")
                 .published(3000);
+    }
+
+    /** The new backend really is down until its first task runs, but it has no entrance at which a client sees that. */
+    static boolean isAboutStartingBackend(StatusEntry finding) {
+        return finding.code() == FindingCode.SERVICE_DOWN && finding.name().equals("app-recreated-backend-inner");
     }
 
     private static void recreateBackend(OutageApp app) {

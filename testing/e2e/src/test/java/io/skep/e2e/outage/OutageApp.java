@@ -149,7 +149,7 @@ final class OutageApp {
         return "--mount=type=bind,readonly,src=" + source + ",dst=" + target;
     }
 
-    private List<Entrance> entrances(int at) {
+    List<Entrance> entrances(int at) {
         return cluster.nodes().stream()
                 .map(node -> new Entrance(name, node.name(), node.address(), at, headers, timeoutSeconds))
                 .toList();

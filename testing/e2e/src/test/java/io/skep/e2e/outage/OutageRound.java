@@ -76,6 +76,7 @@ final class OutageRound {
             trials.forEach(Trial::judge);
             Set<String> reported = new HashSet<>();
             timeline.falseAlarms().stream()
+                    .filter(finding -> !AppScenarios.isAboutStartingBackend(finding))
                     .filter(finding -> reported.add(identity(finding)))
                     .forEach(
                             finding -> violations.accept("--faults " + plan + ": no outage, but " + describe(finding)));

@@ -141,13 +141,15 @@ final class DataCampaign {
             }
             Shell.Result status;
             try {
-                status = manager.skep("status");
+                status = manager.skep("status", "--all");
             } catch (AssertionError timeout) {
                 report("skep status on " + manager.name() + " hangs during an outage");
                 continue;
             }
             // The service may have come back just before the status was taken.
-            if (status.status() == 0 && !answersWithin(Duration.ofSeconds(5))) {
+            if (status.status() == 0
+                    && LedgerCluster.plannedStops(status).isEmpty()
+                    && !answersWithin(Duration.ofSeconds(5))) {
                 report("no answer for " + client.silence().toSeconds() + " s, but skep status on " + manager.name()
                         + " says:\n" + status.out());
                 return;

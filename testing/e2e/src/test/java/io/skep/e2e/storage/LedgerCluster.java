@@ -114,6 +114,14 @@ final class LedgerCluster {
                 .toList();
     }
 
+    /** Returns the notices that explain an outage for a move, a restore or a restart. */
+    static List<String> plannedStops(Shell.Result status) {
+        return status.out()
+                .lines()
+                .filter(line -> line.endsWith("[service_interrupted]"))
+                .toList();
+    }
+
     /** Three failures count as a crash loop for ten minutes, although all tasks run again. */
     static boolean isAboutPastFailures(String finding) {
         return finding.endsWith("[service_crash_loop]");

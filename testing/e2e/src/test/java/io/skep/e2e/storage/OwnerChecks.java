@@ -3,6 +3,7 @@ package io.skep.e2e.storage;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Shell;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -186,7 +187,8 @@ final class OwnerChecks {
     }
 
     private List<String> currentFindings(Shell.Result status) {
-        List<String> all = LedgerCluster.findings(status);
+        List<String> all = new ArrayList<>(LedgerCluster.findings(status));
+        all.addAll(LedgerCluster.plannedStops(status));
         stale.retainAll(all.stream().map(OwnerChecks::withoutNumbers).toList());
         if (status.status() != 0 && all.isEmpty()) {
             return List.of("no status: " + text(status).strip());

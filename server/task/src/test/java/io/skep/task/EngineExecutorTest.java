@@ -33,15 +33,19 @@ import io.skep.wire.LogSelector;
 import io.skep.wire.LogStream;
 import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.Mount;
+import io.skep.wire.PortConfig;
 import io.skep.wire.Secret;
 import io.skep.wire.SecretReference;
 import io.skep.wire.SecretSpec;
+import io.skep.wire.StandbyTask;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.TaskStatus;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -54,6 +58,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -252,6 +257,31 @@ final class EngineExecutorTest {
         assertThat(new Operation(pull).next()).isEqualTo("SUCCEEDED");
         pull.getPullBuilder().addImagesBuilder().setReference("absent");
         assertThat(new Operation(pull).next()).isEqualTo("FAILED failed to pull absent: access denied");
+    }
+
+    @Test
+    void aStandbyBlamesNobodyForAPortThatItsStartingTaskMayHold() throws Exception {
+        try (ServerSocket holder = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Task.Builder task = task("starting", "true");
+            task.getEndpointBuilder()
+                    .addPortsBuilder()
+                    .setPublishMode(PortConfig.PublishMode.HOST)
+                    .setTargetPort(80)
+                    .setPublishedPort(holder.getLocalPort());
+            StandbyTask.Builder order = StandbyTask.newBuilder().setTask(task);
+            order.getDutyBuilder().setImageId(engine.containers().requireRunnable("bb:1"));
+            StandbyProbe probe = new StandbyProbe(worker.executor, order.build(), new Semaphore(1), () -> {});
+            String problem = "host port " + holder.getLocalPort() + "/tcp is in use there";
+            assertThat(Objects.requireNonNull(probe.check()).getProblem()).isEqualTo(problem);
+
+            var _ = worker.executor.controller(
+                    task.setDesiredState(TaskState.RUNNING).build());
+            assertThat(probe.check()).isNull();
+
+            var _ = worker.executor.controller(
+                    task.setDesiredState(TaskState.SHUTDOWN).build());
+            assertThat(Objects.requireNonNull(probe.check()).getProblem()).isEqualTo(problem);
+        }
     }
 
     @Test

@@ -30,9 +30,9 @@ import java.util.stream.Stream;
  *
  * @param services sorted by name
  */
-record ClusterApp(String name, boolean isStack, List<Service> services) {
+public record ClusterApp(String name, boolean isStack, List<Service> services) {
     /** Returns all apps, by name. */
-    static List<ClusterApp> all(ClusterState state) {
+    public static List<ClusterApp> all(ClusterState state) {
         Map<String, List<Service>> stacks = new HashMap<>();
         List<ClusterApp> apps = new ArrayList<>();
         state.services().values().stream()

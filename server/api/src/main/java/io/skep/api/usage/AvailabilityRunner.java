@@ -83,7 +83,8 @@ public final class AvailabilityRunner implements LeaderRunner<ClusterAccess> {
             ClusterState state = cluster.localState();
             Cluster record = state.cluster();
             if (!observes || record == null) {
-                Thread.sleep(Duration.ofSeconds(1));
+                // Nodes register again when the quorum returns, which changes the state.
+                var _ = cluster.awaitLocalState(next -> next != state, PERIOD);
                 continue;
             }
             Instant now = cluster.now();

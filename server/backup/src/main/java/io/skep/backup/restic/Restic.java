@@ -194,9 +194,7 @@ public final class Restic implements AutoCloseable {
                     restarts < LISTING_RESTARTS_MAX ? process().endingAtUnreadableSnapshot() : process();
             byte[] json = process.run(command(arguments), QUERY_TIMEOUT, upTo(LISTING_BYTES_MAX));
             if (!process.endedEarly()) {
-                if (process.exitCode() != 0) {
-                    throw process.failure();
-                }
+                process.requireSuccess();
                 return objects(JsonTree.read(json));
             }
         }
@@ -441,9 +439,7 @@ public final class Restic implements AutoCloseable {
             throws IOException, InterruptedException {
         ResticProcess process = process();
         T result = process.run(command(arguments), timeout, output);
-        if (process.exitCode() != 0) {
-            throw process.failure();
-        }
+        process.requireSuccess();
         return result;
     }
 

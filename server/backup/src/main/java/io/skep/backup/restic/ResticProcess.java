@@ -162,6 +162,12 @@ final class ResticProcess {
         return errors.onlyVanishedFiles();
     }
 
+    void requireSuccess() throws ResticException {
+        if (exitCode != 0) {
+            throw failure();
+        }
+    }
+
     ResticException failure() {
         return errors.failure(exitCode);
     }

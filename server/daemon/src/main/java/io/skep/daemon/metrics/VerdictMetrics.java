@@ -2,12 +2,12 @@ package io.skep.daemon.metrics;
 
 import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.json.JsonEnums;
-import io.skep.control.access.CallerPermissions;
+import io.skep.control.verdict.ClusterApp;
 import io.skep.control.verdict.Verdicts;
 import io.skep.store.ClusterState;
-import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,10 +23,10 @@ final class VerdictMetrics {
     VerdictMetrics(ClusterState state, boolean exposesNames) {
         this.state = state;
         this.exposesNames = exposesNames;
-        for (Service service : state.services().values()) {
-            String stack = service.getSpec().getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
-            App app = stack.isEmpty() ? new App(DisplayFormat.serviceName(service), false) : new App(stack, true);
-            serviceIds.merge(app, service.getId(), (one, other) -> one.compareTo(other) < 0 ? one : other);
+        for (ClusterApp app : ClusterApp.all(state)) {
+            serviceIds.put(
+                    new App(app.name(), app.isStack()),
+                    Collections.min(app.services().stream().map(Service::getId).toList()));
         }
     }
 

@@ -1,4 +1,8 @@
-/** Reads YAML files into values that know their file and line. */
+/**
+ * Reads YAML files into values that know their file and line.
+ *
+ * <p>Start with {@link YamlReader} and {@link YamlValue}.
+ */
 @NullMarked
 package io.skep.yaml;
 

@@ -1,4 +1,8 @@
-/** The {@code skep} command line tool, for the features that the docker CLI does not cover. */
+/**
+ * The {@code skep} command line tool.
+ *
+ * <p>Each command group is a subpackage. Start with {@link Main}, {@link GlobalOptions} and {@link HelpLayout}.
+ */
 @NullMarked
 package io.skep.cli;
 

@@ -1,4 +1,8 @@
-/** Executes build plans with the build cache, and serves classic (non-BuildKit) builds. */
+/**
+ * Executes build plans with the build cache, and serves classic (non-BuildKit) builds.
+ *
+ * <p>Start with {@link Builder} and {@link ClassicBuild}.
+ */
 @NullMarked
 package io.skep.builder;
 

@@ -1,4 +1,8 @@
-/** The container engine: assembles containers, images, volumes, networks and builds on containerd. */
+/**
+ * The container engine: assembles containers, images, volumes, networks and builds on containerd.
+ *
+ * <p>Start with {@link Engine}.
+ */
 @NullMarked
 package io.skep.engine;
 

@@ -1,4 +1,8 @@
-/** The gossip protocol of overlay networks (memberlist and NetworkDB), compatible with Docker Engine. */
+/**
+ * The gossip protocol of overlay networks (memberlist and NetworkDB), compatible with Docker Engine.
+ *
+ * <p>Start with {@link GossipNode}, {@link GossipCore}, {@link Memberlist} and {@link NetworkDb}.
+ */
 @NullMarked
 package io.skep.gossip;
 

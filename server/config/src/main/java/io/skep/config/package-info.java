@@ -1,4 +1,8 @@
-/** The configuration of skepd: flags, daemon.json, environment and defaults, and their validation. */
+/**
+ * The configuration of skepd: flags, daemon.json, environment and defaults, and their validation.
+ *
+ * <p>Start with {@link ConfigKey} and {@link ConfigurationResolver}.
+ */
 @NullMarked
 package io.skep.config;
 

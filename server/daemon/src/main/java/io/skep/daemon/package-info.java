@@ -1,4 +1,12 @@
-/** The {@code skepd} daemon: assembles a node from its configuration, starts it, serves the API and shuts it down. */
+/**
+ * The {@code skepd} daemon: assembles a node from its configuration, starts it, serves the API and shuts it down.
+ *
+ * <ul>
+ *   <li>{@link Daemon}, {@link HostShutdown}, {@link ReadinessMonitor}: startup, wiring, shutdown; probes containerd
+ *       and the disk.
+ *   <li>{@link DockerApiMonitor}: finds Docker workers that accept the users' certificates.
+ * </ul>
+ */
 @NullMarked
 package io.skep.daemon;
 

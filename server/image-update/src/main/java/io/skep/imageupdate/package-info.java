@@ -1,4 +1,9 @@
-/** Checks registries for newer images. */
+/**
+ * Checks registries for newer images.
+ *
+ * <p>It executes the {@code ImageUpdatePlan} on the leader. Start with {@link ImageUpdateRunner},
+ * {@link RepositoryProbe}, {@link ImageSearch} and {@link StrayTags}.
+ */
 @NullMarked
 package io.skep.imageupdate;
 

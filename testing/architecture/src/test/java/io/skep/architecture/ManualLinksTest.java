@@ -18,6 +18,7 @@ class ManualLinksTest {
     private static final Path DOCS = Project.ROOT.resolve("docs");
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern LINK = Pattern.compile("]\\((?![a-z]+:)([^)\\s]+)\\)");
+    private static final Pattern CLASS_LINK = Pattern.compile("\\{@link ([A-Z]\\w+)}");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
     private static final Pattern PAGE = Pattern.compile("(?<![\\w/])docs/[\\w/-]+\\.md(#[\\w-]+)?");
 
@@ -58,6 +59,18 @@ class ManualLinksTest {
                 .map(match -> match.group())
                 .toList();
         assertThat(named).isNotEmpty().allMatch(link -> exists(Project.ROOT.resolve(file(link)), link));
+    }
+
+    @Test
+    void classesNamedInPackageDescriptionsExist() {
+        List<Path> linked = Project.modules().stream()
+                .flatMap(module -> Project.files(Project.ROOT.resolve(module + "/src"), "package-info.java").stream())
+                .flatMap(file -> CLASS_LINK
+                        .matcher(Project.read(file))
+                        .results()
+                        .map(link -> file.resolveSibling(link.group(1) + ".java")))
+                .toList();
+        assertThat(linked).isNotEmpty().filteredOn(Files::notExists).isEmpty();
     }
 
     private static List<Path> pages() {

@@ -1,4 +1,9 @@
-/** Findings and reasons for waiting, with their stable codes. */
+/**
+ * Findings and reasons for waiting, with their stable codes.
+ *
+ * <p>Start with {@link Finding}, {@link FindingCode}, {@link WaitingReason}, {@link TaskEndReason} and
+ * {@link OlderPeerReasons}.
+ */
 @NullMarked
 package io.skep.apitypes.finding;
 

@@ -1,4 +1,9 @@
-/** The swarm's PKI: root CA, node certificates and their renewal, join tokens and unlock keys. */
+/**
+ * The swarm's PKI: root CA, node certificates and their renewal, join tokens and unlock keys.
+ *
+ * <p>Start with {@link RootCertificateAuthority}, {@link NodeCredentialStore}, {@link RenewalSchedule} and
+ * {@link JoinToken}.
+ */
 @NullMarked
 package io.skep.certs.swarm;
 

@@ -1,4 +1,8 @@
-/** TLS key and trust managers whose certificates can be replaced at run time. */
+/**
+ * TLS key and trust managers whose certificates can be replaced at run time.
+ *
+ * <p>Start with {@link TlsIdentity} and {@link BoringSsl}. See docs/internals/tls.md.
+ */
 @NullMarked
 package io.skep.certs.tls;
 

@@ -1,4 +1,8 @@
-/** X.509 primitives: PEM, private keys, signatures and certificate chain verification. */
+/**
+ * X.509 primitives: PEM, private keys, signatures and certificate chain verification.
+ *
+ * <p>Start with {@link Certificates}, {@link Pem} and {@link ChainVerifier}.
+ */
 @NullMarked
 package io.skep.certs.x509;
 

@@ -1,4 +1,8 @@
-/** The progress and findings that a host reports to the client during an adoption. */
+/**
+ * The progress and findings that a host reports to the client during an adoption.
+ *
+ * <p>Start with {@link AdoptionStage}.
+ */
 @NullMarked
 package io.skep.common.adopt;
 

@@ -1,4 +1,8 @@
-/** Reads a host's firewall rules, for the daemon and the client. */
+/**
+ * Reads a host's firewall rules, for the daemon and the client.
+ *
+ * <p>Start with {@link InputRules}.
+ */
 @NullMarked
 package io.skep.common.firewall;
 

@@ -1,4 +1,8 @@
-/** The table of Skep's labels. */
+/**
+ * The table of Skep's labels.
+ *
+ * <p>Start with {@link SkepLabel} and {@link LabelAccess}.
+ */
 @NullMarked
 package io.skep.common.label;
 

@@ -1,4 +1,8 @@
-/** Network settings and firewall advice, which the daemon and the client share. */
+/**
+ * Network settings and firewall advice, which the daemon and the client share.
+ *
+ * <p>Start with {@link NetworkSettings} and {@link FirewallAdvice}.
+ */
 @NullMarked
 package io.skep.common.network;
 

@@ -1,4 +1,8 @@
-/** The context, options and output helpers that all command groups share. */
+/**
+ * The context, options and output helpers that all command groups share.
+ *
+ * <p>Start with {@link CommandContext}, {@link FormatOption} and {@link TextTable}.
+ */
 @NullMarked
 package io.skep.cli.command;
 

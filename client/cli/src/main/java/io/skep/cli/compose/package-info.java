@@ -1,4 +1,8 @@
-/** {@code skep compose}: the commands of Docker Compose, as a front for the planner and the deployments of stacks. */
+/**
+ * {@code skep compose}: the commands of Docker Compose, as a front for the planner and the deployments of stacks.
+ *
+ * <p>Start with {@link ComposeCommand}.
+ */
 @NullMarked
 package io.skep.cli.compose;
 

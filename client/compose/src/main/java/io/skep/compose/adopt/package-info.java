@@ -1,4 +1,9 @@
-/** Turns the projects that Docker Compose runs on a host into stacks. */
+/**
+ * Turns the projects that Docker Compose runs on a host into stacks.
+ *
+ * <p>Where a project's containers and files differ, the containers win. Start with {@link ProjectPlanner},
+ * {@link ServiceReconciler} and {@link StackAdoption}.
+ */
 @NullMarked
 package io.skep.compose.adopt;
 

@@ -1,4 +1,8 @@
-/** Writes a deployed stack as a file for Docker Compose. */
+/**
+ * Writes a deployed stack as a file for Docker Compose.
+ *
+ * <p>Start with {@link StackComposeFile}.
+ */
 @NullMarked
 package io.skep.compose.export;
 

@@ -1,4 +1,9 @@
-/** Reads Compose files into one validated tree in the long syntax. */
+/**
+ * Reads Compose files into one validated tree in the long syntax.
+ *
+ * <p>The resource {@code keys.txt} lists every key. Start with {@link ComposeLoader}, {@link ComposeFileReader} and
+ * {@link Interpolation}.
+ */
 @NullMarked
 package io.skep.compose.file;
 

@@ -1,4 +1,8 @@
-/** Decrypts files that SOPS has encrypted to an age key. */
+/**
+ * Decrypts files that SOPS has encrypted to an age key.
+ *
+ * <p>Start with {@link SopsDecryptor}.
+ */
 @NullMarked
 package io.skep.compose.sops;
 

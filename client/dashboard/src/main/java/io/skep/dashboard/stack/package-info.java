@@ -1,4 +1,8 @@
-/** Exports, compares and deploys stacks for the dashboard's editor. */
+/**
+ * Exports, compares and deploys stacks for the dashboard's editor.
+ *
+ * <p>Start with {@link ComposeHandler} and {@link StackExporter}.
+ */
 @NullMarked
 package io.skep.dashboard.stack;
 

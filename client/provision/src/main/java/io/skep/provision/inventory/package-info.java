@@ -1,4 +1,8 @@
-/** The cluster file, {@code cluster.yaml}. */
+/**
+ * The cluster file, {@code cluster.yaml}.
+ *
+ * <p>Start with {@link Inventory}, {@link InventoryReader} and {@link InventoryEditor}.
+ */
 @NullMarked
 package io.skep.provision.inventory;
 

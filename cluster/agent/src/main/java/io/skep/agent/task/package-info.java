@@ -1,4 +1,8 @@
-/** The task state machine and the local task store. */
+/**
+ * The task state machine and the local task store.
+ *
+ * <p>Start with {@link TaskManager} and {@link TaskStore}.
+ */
 @NullMarked
 package io.skep.agent.task;
 

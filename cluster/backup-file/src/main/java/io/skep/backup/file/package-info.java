@@ -1,4 +1,8 @@
-/** The format of a backup of the cluster state. */
+/**
+ * The format of a backup of the cluster state.
+ *
+ * <p>Start with {@link StateBackup} and {@link BackupContents}.
+ */
 @NullMarked
 package io.skep.backup.file;
 

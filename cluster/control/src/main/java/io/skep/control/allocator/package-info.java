@@ -1,4 +1,8 @@
-/** Allocation of subnets, VXLAN IDs, addresses, virtual IPs and published ports. */
+/**
+ * Allocation of subnets, VXLAN IDs, addresses, virtual IPs and published ports.
+ *
+ * <p>Start with {@link Allocator} and {@link FormerAddresses}.
+ */
 @NullMarked
 package io.skep.control.allocator;
 

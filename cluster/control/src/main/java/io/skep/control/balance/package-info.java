@@ -1,4 +1,8 @@
-/** Plans and runs the moves that even out tasks, and previews drains. */
+/**
+ * Plans and runs the moves that even out tasks, and previews drains.
+ *
+ * <p>Start with {@link RebalancePlanner}, {@link Rebalancer} and {@link DrainPreviewer}.
+ */
 @NullMarked
 package io.skep.control.balance;
 

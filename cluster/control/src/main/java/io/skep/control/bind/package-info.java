@@ -1,4 +1,8 @@
-/** Places tasks on the nodes that have the sources of their bind mounts, and creates a source that no node has. */
+/**
+ * Places tasks on the nodes that have the sources of their bind mounts, and creates a source that no node has.
+ *
+ * <p>Start with {@link BindLocator} and {@link BindPlacement}.
+ */
 @NullMarked
 package io.skep.control.bind;
 

@@ -1,4 +1,9 @@
-/** The certificates of the HTTPS proxy. */
+/**
+ * The certificates of the HTTPS proxy.
+ *
+ * <p>It decides each name's source, renewal and backoff. Start with {@link CertificateSources}, {@link CertificatePlan}
+ * and {@link OrderBackoff}.
+ */
 @NullMarked
 package io.skep.control.certificate;
 

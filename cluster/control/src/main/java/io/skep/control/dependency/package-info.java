@@ -1,4 +1,8 @@
-/** Dependencies between services, which determine their start order. */
+/**
+ * Dependencies between services, which determine their start order.
+ *
+ * <p>Start with {@link Dependency}, {@link DependencyGraph} and {@link DependencyCheck}.
+ */
 @NullMarked
 package io.skep.control.dependency;
 

@@ -1,4 +1,9 @@
-/** Who can reach each service and device, and how a change affects that. */
+/**
+ * Who can reach each service and device, and how a change affects that.
+ *
+ * <p>It also decides what an automatic rollback keeps closed. Start with {@link Exposure}, {@link ExposureDiff},
+ * {@link Widening} and {@link KeptRestrictions}.
+ */
 @NullMarked
 package io.skep.control.exposure;
 

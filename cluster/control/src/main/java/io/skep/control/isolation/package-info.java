@@ -1,4 +1,8 @@
-/** Keeps outside requests from a stack while a safe update may still restore its data. */
+/**
+ * Keeps outside requests from a stack while a safe update may still restore its data.
+ *
+ * <p>Start with {@link StackIsolation} and {@link IsolationCheck}. See docs/internals/isolation.md.
+ */
 @NullMarked
 package io.skep.control.isolation;
 

@@ -1,4 +1,8 @@
-/** Schedules of jobs, and the records of their runs. */
+/**
+ * Schedules of jobs, and the records of their runs.
+ *
+ * <p>Start with {@link CronSchedule}, {@link JobSchedule}, {@link HandledTimes} and {@link JobRuns}.
+ */
 @NullMarked
 package io.skep.control.job;
 

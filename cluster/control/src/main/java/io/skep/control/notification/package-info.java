@@ -1,4 +1,8 @@
-/** Notification channels, and the decisions about which messages they get. */
+/**
+ * Notification channels, and the decisions about which messages they get.
+ *
+ * <p>Start with {@link ProblemTracker}, {@link NotificationOutbox} and {@link ChannelValidation}.
+ */
 @NullMarked
 package io.skep.control.notification;
 

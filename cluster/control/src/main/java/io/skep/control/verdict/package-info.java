@@ -1,4 +1,8 @@
-/** Has standbys confirm that they could take over, and predicts what the loss of a node does to each app. */
+/**
+ * Has standbys confirm that they could take over, and predicts what the loss of a node does to each app.
+ *
+ * <p>Start with {@link StandbyPlanner}, {@link LossPreview} and {@link Verdicts}. See docs/internals/verdicts.md.
+ */
 @NullMarked
 package io.skep.control.verdict;
 

@@ -1,4 +1,8 @@
-/** Node sessions: registration, failure detection, assignments and task status updates. */
+/**
+ * Node sessions: registration, failure detection, assignments and task status updates.
+ *
+ * <p>Start with {@link Dispatcher}, {@link NodeSession} and {@link AssignmentSet}.
+ */
 @NullMarked
 package io.skep.manager.dispatcher;
 

@@ -1,4 +1,8 @@
-/** The log broker: routes service and task logs from nodes to subscribers. */
+/**
+ * The log broker: routes service and task logs from nodes to subscribers.
+ *
+ * <p>Start with {@link LogBroker}.
+ */
 @NullMarked
 package io.skep.manager.logs;
 

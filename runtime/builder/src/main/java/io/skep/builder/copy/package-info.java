@@ -1,4 +1,8 @@
-/** Implements COPY and ADD: selects source files, hashes them for cache keys, and copies them. */
+/**
+ * Implements COPY and ADD: selects source files, hashes them for cache keys, and copies them.
+ *
+ * <p>Start with {@link FileCopier} and {@link ContentHasher}.
+ */
 @NullMarked
 package io.skep.builder.copy;
 

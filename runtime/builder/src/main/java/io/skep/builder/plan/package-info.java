@@ -1,4 +1,8 @@
-/** Converts a parsed Dockerfile into a graph of build steps and an image configuration. */
+/**
+ * Converts a parsed Dockerfile into a graph of build steps and an image configuration.
+ *
+ * <p>Start with {@link Planner} and {@link BuildPlan}.
+ */
 @NullMarked
 package io.skep.builder.plan;
 

@@ -4,6 +4,14 @@
  *
  * <p>rsync is not used, because it cannot safely read a tree in which an untrusted container replaces directories with
  * symlinks, and because it can verify a copy only by reading all of it again while the task is stopped.
+ *
+ * <ul>
+ *   <li>{@link TreeSender}, {@link TreeReceiver}, {@link TreeScanner}: incremental, verified copies of volumes.
+ *   <li>{@link CopyRefresher}, {@link StandbyCopy}, {@link RoundJournal}: repeated passes over several trees, with
+ *       stored manifests and an atomic commit.
+ *   <li>{@link TreeMirror}, {@link ChangeFinder}, {@link IdleTree}: local copies with reflinks; finds the changed
+ *       files, or proves that there are none.
+ * </ul>
  */
 @NullMarked
 package io.skep.engine.copy;

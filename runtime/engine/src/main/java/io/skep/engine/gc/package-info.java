@@ -1,4 +1,8 @@
-/** Frees disk space by removing unused images and build cache. */
+/**
+ * Frees disk space by removing unused images and build cache.
+ *
+ * <p>Start with {@link DiskCollector} and {@link EngineGarbage}.
+ */
 @NullMarked
 package io.skep.engine.gc;
 

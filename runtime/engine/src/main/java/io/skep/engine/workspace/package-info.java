@@ -1,4 +1,9 @@
-/** Engine support for image builds: workspaces, step containers, layers and the build cache. */
+/**
+ * Engine support for image builds: workspaces, step containers, layers and the build cache.
+ *
+ * <p>Step containers have no {@code InitLayer}. Start with {@link BuildWorkspace}, {@link StepContainers} and
+ * {@link StepLayers}.
+ */
 @NullMarked
 package io.skep.engine.workspace;
 

@@ -1,4 +1,8 @@
-/** The registry client (OCI distribution specification): endpoints, authentication, proxies, and TLS. */
+/**
+ * The registry client (OCI distribution specification): endpoints, authentication, proxies, and TLS.
+ *
+ * <p>Start with {@link DistributionClient} and {@link Repository}.
+ */
 @NullMarked
 package io.skep.image.distribution;
 

@@ -1,4 +1,8 @@
-/** DNS servers: the embedded server of each container, and the server for the LAN. */
+/**
+ * DNS servers: the embedded server of each container, and the server for the LAN.
+ *
+ * <p>Start with {@link EmbeddedDnsServer}, {@link LanDnsServer}, {@link LanUpstreams} and {@link HostDnsMonitor}.
+ */
 @NullMarked
 package io.skep.network.dns;
 

@@ -1,4 +1,8 @@
-/** The ACME client, which runs in a child process. */
+/**
+ * The ACME client, which runs in a child process.
+ *
+ * <p>Start with {@link AcmeClient}.
+ */
 @NullMarked
 package io.skep.acme.client;
 

@@ -1,4 +1,8 @@
-/** The private CA, account keys, and the checks of a certificate before nodes get it. */
+/**
+ * The private CA, account keys, and the checks of a certificate before nodes get it.
+ *
+ * <p>Start with {@link LanCertificateAuthority}.
+ */
 @NullMarked
 package io.skep.acme.x509;
 

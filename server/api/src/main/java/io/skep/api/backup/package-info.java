@@ -1,4 +1,8 @@
-/** The endpoints for backup and restore. */
+/**
+ * The endpoints for backup and restore.
+ *
+ * <p>Start with {@link StateBackupEndpoints} and {@link RepositoryEndpoints}.
+ */
 @NullMarked
 package io.skep.api.backup;
 

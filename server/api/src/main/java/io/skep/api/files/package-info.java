@@ -1,4 +1,8 @@
-/** The endpoints for the file trees that stacks ship: for clients, other managers and nodes. */
+/**
+ * The endpoints for the file trees that stacks ship: for clients, other managers and nodes.
+ *
+ * <p>Start with {@link FileTreeEndpoints} and {@link FileTreeNodeEndpoints}.
+ */
 @NullMarked
 package io.skep.api.files;
 

@@ -1,4 +1,8 @@
-/** The endpoints of deployment from git. */
+/**
+ * The endpoints of deployment from git.
+ *
+ * <p>The webhook is on a socket for HAProxy. Start with {@link FollowEndpoints} and {@link WebhookEndpoint}.
+ */
 @NullMarked
 package io.skep.api.follow;
 

@@ -1,4 +1,8 @@
-/** The dashboard's logins: invitations, passkeys and sessions. */
+/**
+ * The dashboard's logins: invitations, passkeys and sessions.
+ *
+ * <p>Start with {@link SessionEndpoints} and {@link PasskeyVerifier}.
+ */
 @NullMarked
 package io.skep.api.login;
 

@@ -1,4 +1,8 @@
-/** The endpoints of the HTTPS proxy and its certificates. */
+/**
+ * The endpoints of the HTTPS proxy and its certificates.
+ *
+ * <p>Start with {@link ProxyEndpoints}.
+ */
 @NullMarked
 package io.skep.api.proxy;
 

@@ -1,4 +1,8 @@
-/** Forwarding of container requests and builds from a manager to other nodes. */
+/**
+ * Forwarding of container requests and builds from a manager to other nodes.
+ *
+ * <p>Start with {@link RemoteContainers}.
+ */
 @NullMarked
 package io.skep.api.remote;
 

@@ -1,4 +1,8 @@
-/** Endpoints for cluster objects: swarm, nodes, services, tasks, secrets, configs and networks. */
+/**
+ * Endpoints for cluster objects: swarm, nodes, services, tasks, secrets, configs and networks.
+ *
+ * <p>Start with {@link SwarmEndpoints} and {@link ServiceEndpoints}.
+ */
 @NullMarked
 package io.skep.api.swarm;
 

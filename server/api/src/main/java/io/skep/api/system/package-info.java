@@ -1,4 +1,9 @@
-/** Endpoints for system information, events and diagnostics. */
+/**
+ * Endpoints for system information, events and diagnostics.
+ *
+ * <p>Start with {@link SystemEndpoints}, {@link EventEndpoints}, {@link WhyEndpoints} and
+ * {@link SettingProgressEndpoints}.
+ */
 @NullMarked
 package io.skep.api.system;
 

@@ -1,4 +1,8 @@
-/** Accounts for the mounts of services: which data the backups protect, and which they do not. */
+/**
+ * Accounts for the mounts of services: which data the backups protect, and which they do not.
+ *
+ * <p>Start with {@link MountCoverage} and {@link MountHints}.
+ */
 @NullMarked
 package io.skep.backup.mount;
 

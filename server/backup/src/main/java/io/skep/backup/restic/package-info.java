@@ -1,4 +1,8 @@
-/** Runs the restic command against the backup repository. */
+/**
+ * Runs the restic command against the backup repository.
+ *
+ * <p>Start with {@link Restic}, {@link ResticLocation} and {@link SnapshotOrder}.
+ */
 @NullMarked
 package io.skep.backup.restic;
 

@@ -1,4 +1,8 @@
-/** Raises node conditions for the power supply, cooling and disks, from the kernel's files. */
+/**
+ * Raises node conditions for the power supply, cooling and disks, from the kernel's files.
+ *
+ * <p>Start with {@link HardwareMonitor}, {@link DiskHealth} and {@link FileSystemHealth}.
+ */
 @NullMarked
 package io.skep.daemon.hardware;
 

@@ -1,4 +1,9 @@
-/** The Prometheus endpoint on {@code metrics-addr}. docs/reference/metrics.md lists what it exports. */
+/**
+ * The Prometheus endpoint on {@code metrics-addr}. docs/reference/metrics.md lists what it exports.
+ *
+ * <p>It is idle until the first scrape. Start with {@link MetricsServer}, {@link MetricsScraper},
+ * {@link ClusterMetrics} and {@link ContainerMetrics}.
+ */
 @NullMarked
 package io.skep.daemon.metrics;
 

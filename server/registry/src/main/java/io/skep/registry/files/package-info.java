@@ -1,4 +1,9 @@
-/** Stores the file trees that stacks ship, replicates them between managers and serves them to nodes. */
+/**
+ * Stores the file trees that stacks ship, replicates them between managers and serves them to nodes.
+ *
+ * <p>Start with {@link FileTreeStore}, {@link ManagerFileTrees}, {@link FileTreeReplicator} and
+ * {@link RemoteFileTrees}. See docs/internals/file-store.md.
+ */
 @NullMarked
 package io.skep.registry.files;
 

@@ -1,4 +1,8 @@
-/** Tests the simulation itself with planted bugs and generated mutants. */
+/**
+ * Tests the simulation itself with planted bugs and generated mutants.
+ *
+ * <p>Start with {@link PlantedBug} and {@link MutationTesting}.
+ */
 @NullMarked
 package io.skep.simulation.mutation;
 

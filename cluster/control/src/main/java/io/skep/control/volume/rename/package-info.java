@@ -1,4 +1,8 @@
-/** Renames of volumes. */
+/**
+ * Renames of volumes.
+ *
+ * <p>Start with {@link VolumeRenames} and {@link OldNameReaper}.
+ */
 @NullMarked
 package io.skep.control.volume.rename;
 

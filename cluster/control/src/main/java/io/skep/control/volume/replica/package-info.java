@@ -1,4 +1,14 @@
-/** The leader's decisions on replicated volumes: conversion, the standby and failover. */
+/**
+ * The leader's decisions on replicated volumes: conversion, the standby and failover.
+ *
+ * <ul>
+ *   <li>{@link ReplicaSupervisor}, {@link ReplicaOperations}, {@link StandbyChoice}, {@link Failover}: replicated
+ *       volumes: conversion, the standby, failover. See docs/internals/replication.md.
+ *   <li>{@link PeriodicSet}, {@link PeriodicPasses}, {@link PeriodicOperations}, {@link Takeovers},
+ *       {@link FailoverRules}: periodic copies: sets, passes and takeovers; whether data can fail over. See
+ *       docs/internals/periodic-copies.md.
+ * </ul>
+ */
 @NullMarked
 package io.skep.control.volume.replica;
 

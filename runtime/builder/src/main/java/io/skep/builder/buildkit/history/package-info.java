@@ -1,4 +1,8 @@
-/** Records builds for {@code docker buildx history}. */
+/**
+ * Records builds for {@code docker buildx history}.
+ *
+ * <p>Start with {@link BuildHistory}.
+ */
 @NullMarked
 package io.skep.builder.buildkit.history;
 

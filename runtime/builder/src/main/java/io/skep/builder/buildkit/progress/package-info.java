@@ -1,4 +1,8 @@
-/** Streams and retains the progress of a build. */
+/**
+ * Streams and retains the progress of a build.
+ *
+ * <p>Start with {@link StatusFeed}.
+ */
 @NullMarked
 package io.skep.builder.buildkit.progress;
 

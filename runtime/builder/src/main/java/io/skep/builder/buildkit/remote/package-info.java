@@ -1,4 +1,8 @@
-/** Runs builds for other platforms on other nodes of the cluster. */
+/**
+ * Runs builds for other platforms on other nodes of the cluster.
+ *
+ * <p>Start with {@link RemoteBuild} and {@link SessionRelay}.
+ */
 @NullMarked
 package io.skep.builder.buildkit.remote;
 

@@ -1,4 +1,8 @@
-/** BuildKit client sessions: file sync, SSH agent forwarding, secrets, and the client's content stores. */
+/**
+ * BuildKit client sessions: file sync, SSH agent forwarding, secrets, and the client's content stores.
+ *
+ * <p>Start with {@link ClientSession} and {@link FileReceiver}.
+ */
 @NullMarked
 package io.skep.builder.buildkit.session;
 

@@ -5,22 +5,35 @@ import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** Groups the top-level commands by purpose, and prints each command's {@code footer} as its examples. */
+/**
+ * Lists the commands of daily use first and the others by purpose, and prints each command's {@code footer} as its
+ * examples.
+ */
 final class HelpLayout {
     private static final int NAME_COLUMN_WIDTH = 14;
     private static final List<Section> SECTIONS = List.of(
             new Section(
-                    "Deploy applications",
-                    List.of("compose", "stack", "update", "job", "secret", "config", "image", "registry", "proxy")),
+                    "Daily use",
+                    List.of(
+                            "compose",
+                            "status",
+                            "why",
+                            "ps",
+                            "logs",
+                            "exec",
+                            "restart",
+                            "stack",
+                            "volume",
+                            "backup",
+                            "cluster",
+                            "dashboard")),
             new Section(
-                    "Monitor and troubleshoot",
-                    List.of("status", "why", "logs", "notify", "top", "dashboard", "net", "doctor")),
-            new Section("Control services", List.of("ps", "service", "restart", "stop", "start")),
-            new Section("Work in containers", List.of("exec", "run", "cp", "forward")),
-            new Section("Manage data", List.of("volume", "backup")),
+                    "Set up applications", List.of("proxy", "update", "job", "secret", "config", "image", "registry")),
+            new Section("Work with single services", List.of("service", "stop", "start", "run", "cp", "forward")),
+            new Section("Monitor and troubleshoot", List.of("notify", "top", "net", "doctor")),
             new Section(
-                    "Manage the cluster",
-                    List.of("cluster", "node", "swarm", "address", "devices", "user", "access", "certs")),
+                    "Manage nodes and users",
+                    List.of("node", "swarm", "address", "devices", "user", "access", "certs")),
             new Section("Set up this host", List.of("daemon", "completion", "up", "down")));
 
     private record Section(String heading, List<String> commands) {}

@@ -64,7 +64,7 @@ import picocli.CommandLine.Spec;
         name = "skep",
         description = "Manage a Skep cluster and its applications.",
         synopsisSubcommandLabel = "COMMAND",
-        footer = {"skep stack deploy", "skep --context home status --format json"},
+        footer = {"skep compose up -d", "skep why web", "skep --context home status --format json"},
         mixinStandardHelpOptions = true,
         versionProvider = ClientVersion.class)
 public final class Main implements Runnable {

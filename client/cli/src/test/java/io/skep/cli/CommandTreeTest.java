@@ -188,6 +188,16 @@ class CommandTreeTest {
     }
 
     @Test
+    void topLevelHelpLeadsWithTheCommandsOfDailyUse() {
+        String firstSection = CliRun.of("--help").out().split("\n\n", -1)[1];
+
+        assertThat(firstSection).startsWith("Daily use:\n  compose ");
+        assertThat(firstSection.lines())
+                .filteredOn(line -> line.matches(" {2}\\w.*"))
+                .hasSize(12);
+    }
+
+    @Test
     void connectionOptionsWorkAtEveryDepth() {
         for (CommandSpec command : leaves()) {
             if (command.findOption("--context") == null) {

@@ -9,7 +9,10 @@ import picocli.CommandLine.Spec;
 /** {@code skep stack}: deploys Compose files. Each subcommand is a class of its own. */
 @Command(
         name = "stack",
-        description = {"Deploy and manage Compose files.", "The result is an ordinary stack, also for docker stack."},
+        description = {
+            "List, deploy, protect and roll back stacks.",
+            "The result is an ordinary stack, also for docker stack."
+        },
         synopsisSubcommandLabel = "COMMAND",
         footer = "skep stack deploy",
         mixinStandardHelpOptions = true)

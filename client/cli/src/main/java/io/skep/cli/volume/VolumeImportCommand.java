@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
         name = "import",
         description = {
             "Copy a directory into a volume, with numeric owners, modes, times and links.",
-            "The volume is created and pinned if necessary, and must not be in use. Its former data is kept in another"
+            "The volume is created and pinned if necessary, and must not be in use. Its old data is kept in another"
                     + " volume. The copy is verified; repeat an interrupted command to resume it."
         },
         footer = "skep volume import shop_data ./data --to oak",

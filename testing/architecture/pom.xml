@@ -43,5 +43,11 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <!-- The client excludes it, but LimitsPageTest loads the manager's classes. -->
+    <dependency>
+      <groupId>io.skep</groupId>
+      <artifactId>raft</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -2,12 +2,8 @@ package io.skep.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.math.BigDecimal;
-import java.net.MalformedURLException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +16,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Compares the numbers on the manual's page of limits with the constants that {@code limits.txt} names for them. */
@@ -29,9 +24,6 @@ class LimitsPageTest {
     private static final Path CONSTANTS = Project.ROOT.resolve("testing/architecture/src/test/resources/limits.txt");
     private static final Pattern NUMBER = Pattern.compile("(?<![\\w-])(\\d+(?:[,.]\\d+)*)\\b(?: ([A-Za-z]+))?");
     private static final Map<String, String> PACKAGES = packagesOfClasses();
-
-    @AutoClose
-    private static final URLClassLoader LOADER = loaderWithRaft();
 
     /** A unit, with its spellings on the page and in the names of constants. */
     private enum Unit {
@@ -138,7 +130,7 @@ class LimitsPageTest {
         String outerClass = names[0].replaceFirst("\\$.*", "");
         String packageName = Objects.requireNonNull(PACKAGES.get(outerClass), "class " + outerClass + " not found");
         Object value =
-                field(LOADER.loadClass(packageName + "." + names[0]), names[1]).get(null);
+                field(Class.forName(packageName + "." + names[0]), names[1]).get(null);
         return names.length == 2 ? value : field(value.getClass(), names[2]).get(value);
     }
 
@@ -146,20 +138,6 @@ class LimitsPageTest {
         Field field = type.getDeclaredField(name);
         field.setAccessible(true);
         return field;
-    }
-
-    /** The manager's classes need Raft, which the client's dependencies exclude from this module's class path. */
-    private static URLClassLoader loaderWithRaft() {
-        String classPath = System.getProperty("java.class.path") + ":" + Project.ROOT.resolve("cluster/raft/target/classes");
-        List<URL> urls = new ArrayList<>();
-        for (String entry : classPath.split(":", -1)) {
-            try {
-                urls.add(Path.of(entry).toUri().toURL());
-            } catch (MalformedURLException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-        return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
 
     private static Map<String, String> packagesOfClasses() {

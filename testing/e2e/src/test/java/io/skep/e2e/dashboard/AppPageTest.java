@@ -76,7 +76,7 @@ class AppPageTest {
         Path file = Files.writeString(lab.state().resolve("wiki.yaml"), WIKI);
         manager.skep("stack", "deploy", "--resolve-image=never", "-c", file.toString(), "wiki")
                 .expect();
-        manager.skep("access", "grant", "socket:anna", "operator", "--stack=wiki", "--allow=host:wiki.home")
+        manager.skep("access", "grant", "socket:anna", "operator", "--stack=wiki", "--allow=name:wiki.home")
                 .expect();
         Shell.run(
                         "docker",

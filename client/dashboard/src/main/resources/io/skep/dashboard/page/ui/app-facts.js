@@ -59,16 +59,12 @@ export const appLinks = ({ services, summary }) => (summary?.Links.length
 /** @param {App} app */
 export const appAudience = ({ summary }) => summary && (summary.Audience || quiet('not published'));
 
-/**
- * A table on a phone leaves out the heading of a cell that is a bare badge, and these are unclear without it.
- * @param {Status} status
- */
-const labelledBadge = (status) => h('span', {}, badge(status));
-
 /** @param {App} app */
 export function appSurvival({ summary }) {
   const tone = summary?.Survival && SURVIVAL_TONES[summary.Survival.Verdict];
-  return summary?.Survival && (tone ? labelledBadge({ label: summary.SurvivalText, tone }) : quiet(summary.SurvivalText));
+  // A badge does not wrap.
+  const [label, loss] = summary?.SurvivalText.split(', ') ?? [];
+  return summary?.Survival && (tone ? [badge({ label, tone }), loss && h('div', {}, loss)] : quiet(summary.SurvivalText));
 }
 
 /** @param {App} app */
@@ -78,7 +74,7 @@ export function appBackup({ summary }) {
   }
   const { State, Time } = summary.Backup;
   const problem = BACKUP_PROBLEMS[State];
-  return problem ? [labelledBadge(problem), ' ', relativeTime(Time)] : relativeTime(Time) ?? quiet(State.replace('_', ' '));
+  return problem ? [badge(problem), ' ', relativeTime(Time)] : relativeTime(Time) ?? quiet(State.replace('_', ' '));
 }
 
 /** @param {string} image */

@@ -1,7 +1,7 @@
 /**
  * Deploys Compose files as stacks.
  *
- * <p>This package is the dashboard's entry point, which needs no local files. Start with {@link PastedStack}.
+ * <p>Start with the subpackages {@code file}, {@code spec} and {@code deploy}, in that order.
  */
 @NullMarked
 package io.skep.compose;

@@ -484,13 +484,13 @@ class UpgradeTest {
 
     private void downgradesAreRefused(LabHost host, String released) throws IOException {
         Path level = host.directory().resolve("data/swarm/raft/feature-level");
-        Await.untilEquals("the level in use is stored", LabSwarm.SOON, "6\n", () -> levelInUse(host));
+        Await.untilEquals("the level in use is stored", LabSwarm.SOON, "7\n", () -> levelInUse(host));
         host.stop();
         Files.writeString(level, "99\n");
         assertThat(host.exec(EngineKind.skepd(), "--data-root", host.directory() + "/data")
                         .expectFailure())
                 .contains("the cluster uses feature level 99");
-        Files.writeString(level, "6\n");
+        Files.writeString(level, "7\n");
 
         host.startRelease(released);
         Await.until(

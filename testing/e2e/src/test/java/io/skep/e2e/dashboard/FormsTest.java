@@ -269,7 +269,7 @@ class FormsTest {
         audit.check("git-form");
         browser.fill("Repository URL", "file://" + repository);
         confirm(browser, "Save and deploy");
-        manager.awaitPage("8084", "from-git");
+        manager.awaitPage("8084", "from-git\n");
 
         open("app/blog/history");
         browser.press("Change source");
@@ -277,7 +277,7 @@ class FormsTest {
         browser.fill("Variables (.env)", "TEXT=changed");
         toggle(browser, "Replace the stored credentials");
         confirm(browser, "Save and deploy");
-        manager.awaitPage("8084", "changed");
+        manager.awaitPage("8084", "changed\n");
 
         browser.press("Stop following");
         browser.press("Stop following");

@@ -1,13 +1,14 @@
 // The actions on a whole app and on its data.
 
 import { h } from '../lib/dom.js';
+import { activeNodes } from '../state/node-choices.js';
 import { ADMIN_ONLY } from '../state/permissions.js';
 import { followedStacks } from '../state/updates.js';
 import { backupStatus, volumeList } from '../state/volumes.js';
-import { commandAction, flag, option } from './command-action.js';
+import { commandAction, flag, option } from '../ui/command-action.js';
 import { imageField, invalidImage, removeService, removeStack, rollBackService } from './service-actions.js';
 import { SAFE_UPDATE } from './update-actions.js';
-import { activeNodes, backUp, restore } from './volume-actions.js';
+import { backUp, restore } from './volume-actions.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 /** @typedef {import('../ui/action-dialog.js').Values} Values */

@@ -7,7 +7,7 @@ import { navigate } from '../lib/route.js';
 import { STACK_LABEL, isCurrent, isJob, tasksOfService } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
 import { describeUpdatePolicy } from '../ui/service-settings.js';
-import { commandAction } from './command-action.js';
+import { commandAction } from '../ui/command-action.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 

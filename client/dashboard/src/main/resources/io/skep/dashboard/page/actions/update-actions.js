@@ -3,7 +3,7 @@
 import { post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { shellQuote } from '../lib/format.js';
-import { commandAction, flag } from './command-action.js';
+import { commandAction, flag } from '../ui/command-action.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 

@@ -3,11 +3,12 @@
 import { call, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { formatBytes, formatDateTime, shellQuote } from '../lib/format.js';
-import { nodeName, nodeStatus, sortedNodes } from '../state/model.js';
+import { nodeName } from '../state/model.js';
+import { activeNodes } from '../state/node-choices.js';
 import { ADMIN_ONLY } from '../state/permissions.js';
 import { activeMove, backupStatus, snapshotsOf, volumeList, volumePath, volumeSizes } from '../state/volumes.js';
 import { notice } from '../ui/components.js';
-import { commandAction, option } from './command-action.js';
+import { commandAction, option } from '../ui/command-action.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 
@@ -15,12 +16,6 @@ const NOT_PINNED = 'Only pinned volumes can be moved, and only pinned and shared
 
 /** @param {Api.Volume} volume */
 const pathOf = (volume) => /** @type {const} */ (`skep/volumes/${encodeURIComponent(volume.Name)}`);
-
-/** The value is a node's name, unless another node has that too. */
-export const nodeChoices = () => [...Map.groupBy(sortedNodes(), ({ ID }) => nodeName(ID))].flatMap(([label, nodes]) =>
-  nodes.map((node) => ({ node, value: nodes.length > 1 ? node.ID : label, label })));
-
-export const activeNodes = () => nodeChoices().filter(({ node }) => nodeStatus(node).tone === 'ok');
 
 const noRepository = () => {
   const { data } = backupStatus();

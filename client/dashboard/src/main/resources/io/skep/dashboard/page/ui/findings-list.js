@@ -8,7 +8,7 @@ import { code, commandLine, link, quiet } from './components.js';
 import { icon } from './icons.js';
 
 /** Loaded on demand, because the first page lists findings. */
-const fixes = () => query('fix-actions', () => import('../actions/fix-actions.js'), Infinity).data;
+const fixes = () => query('fix-buttons', () => import('./fix-buttons.js'), Infinity).data;
 
 /**
  * @param {Api.Hint[]} [hints]

@@ -4,16 +4,16 @@ import { describeFixes } from '../lib/commands.js';
 import { h } from '../lib/dom.js';
 import { capitalize } from '../lib/format.js';
 import { query } from '../lib/query.js';
-import { actionButtons } from '../ui/action-dialog.js';
+import { nodeChoices } from '../state/node-choices.js';
+import { actionButtons } from './action-dialog.js';
 import { commandAction } from './command-action.js';
-import { nodeChoices } from './volume-actions.js';
 
 /** @typedef {import('../lib/commands.js').Fix} Fix */
 
 const BATCH_MAX = 200;
 const MAX_AGE_MILLIS = 60_000;
 
-/** @type {import('../ui/action-dialog.js').Field[]} the words that a hint leaves to the user */
+/** @type {import('./action-dialog.js').Field[]} the words that a hint leaves to the user */
 const PLACEHOLDERS = [
   { name: 'NODE', label: 'Node', value: '', options: () => [{ value: '', label: 'Choose a node' }, ...nodeChoices()] },
   { name: 'SIZE', label: 'Size', value: '', help: 'Such as 512m or 2g.' },

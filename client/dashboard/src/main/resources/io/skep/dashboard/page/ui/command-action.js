@@ -4,11 +4,11 @@ import { previewCommands, runCommands } from '../lib/commands.js';
 import { h } from '../lib/dom.js';
 import { shellQuote } from '../lib/format.js';
 import { delay, redraw } from '../lib/redraw.js';
-import { outputLine } from '../ui/action-dialog.js';
-import { notice, whenLoaded } from '../ui/components.js';
+import { outputLine } from './action-dialog.js';
+import { notice, whenLoaded } from './components.js';
 
-/** @typedef {import('../ui/action-dialog.js').Action} Action */
-/** @typedef {import('../ui/action-dialog.js').Values} Values */
+/** @typedef {import('./action-dialog.js').Action} Action */
+/** @typedef {import('./action-dialog.js').Values} Values */
 /** @typedef {import('../lib/commands.js').Plan} Plan */
 
 /**

@@ -10,7 +10,7 @@ import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -99,7 +99,7 @@ class AppActionsTest {
         confirm("Update", "1/1 running");
 
         browser.press("Roll back");
-        awaitPreview("stack rollback wiki", "Would return to deployment 1", "the data stays");
+        awaitPreview("stack rollback wiki --to 1", "Would return to deployment 1", "the data stays");
         deploy("wiki", 2, "--safe");
         inTask(manager, "wiki", "echo second >/data/rows");
         browser.press("Roll back");
@@ -162,7 +162,7 @@ class AppActionsTest {
             audit.check("action-protect");
             confirm("Apply", "The protection of stack album is on");
         } finally {
-            lab.losePower(List.of(worker));
+            worker.powerOff();
             Await.untilContains(() -> cluster.swarm().node(manager, worker), "Down");
         }
         browser.press("Fail over");

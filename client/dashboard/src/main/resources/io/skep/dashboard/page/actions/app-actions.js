@@ -1,6 +1,8 @@
 // The actions on a whole app and on its data.
 
+import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
+import { forgetQuery, query } from '../lib/query.js';
 import { activeNodes } from '../state/node-choices.js';
 import { ADMIN_ONLY } from '../state/permissions.js';
 import { followedStacks } from '../state/updates.js';
@@ -69,13 +71,27 @@ function update(app) {
 }
 
 /**
+ * Without a number, a rollback looks past an edit such as that of Update. Returns the number that undoes it, if it is the last change.
  * @param {App} app
- * @param {string} number of a deployment; empty to undo the last one
+ */
+async function numberBeforeEdit({ key }) {
+  const { Deployments: [last, ...earlier], CanReturnToStart } = await get(`skep/stacks/${encodeURIComponent(key)}/history`, { quick: true });
+  return last?.Edit && last.Services.length > 0 ? String(earlier.find(({ CanReturn }) => CanReturn)?.Number ?? (CanReturnToStart ? 0 : '')) : '';
+}
+
+/**
+ * @param {App} app
+ * @param {string} number of a deployment; empty to undo the last change
  */
 const rollBack = (app, number) => commandAction({
   ...forOperator(app, 'Roll back'),
   fields: [{ name: 'data', label: 'Also restore the data', kind: 'checkbox', value: '' }],
-  commands: ({ data }) => [['stack', 'rollback', app.key, ...option('--to', number), ...flag('--data', data)]],
+  onOpen: () => forgetQuery('rollback'),
+  commands: ({ data }) => {
+    // The preview reports why the history is unavailable.
+    const to = number || data ? number : query('rollback', () => numberBeforeEdit(app).catch(() => ''), Infinity).data;
+    return to === undefined ? [] : [['stack', 'rollback', app.key, ...option('--to', to), ...flag('--data', data)]];
+  },
 });
 
 /**

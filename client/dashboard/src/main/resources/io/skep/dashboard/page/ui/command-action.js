@@ -13,7 +13,7 @@ import { notice, whenLoaded } from './components.js';
 
 /**
  * @typedef {object} CommandSource
- * @property {(values: Values) => import('../lib/commands.js').Commands} commands
+ * @property {(values: Values) => import('../lib/commands.js').Commands} commands none while they are not known yet
  * @property {(values: Values) => import('../lib/dom.js').Child} [intro] precedes the preview
  */
 
@@ -39,7 +39,7 @@ const showPlan = ({ Lines, Losses }) => [
 ];
 
 /**
- * @param {Omit<Action, 'preview' | 'command' | 'run' | 'isReady' | 'onOpen' | 'losesData'> & CommandSource} source
+ * @param {Omit<Action, 'preview' | 'command' | 'run' | 'isReady' | 'losesData'> & CommandSource} source
  * @returns {Action}
  */
 export function commandAction({ commands, intro, ...action }) {
@@ -59,7 +59,7 @@ export function commandAction({ commands, intro, ...action }) {
       const entry = { command: command(values) };
       latest = entry;
       delay(pause).then(async () => {
-        if (latest === entry) {
+        if (latest === entry && planned.length > 0) {
           Object.assign(entry, await previewCommands(planned).then((data) => ({ data }), (error) => ({ error })));
           redraw();
         }
@@ -71,7 +71,10 @@ export function commandAction({ commands, intro, ...action }) {
   return {
     ...action,
     command,
-    onOpen: () => { latest = {}; },
+    onOpen: () => {
+      latest = {};
+      action.onOpen?.();
+    },
     isReady: (values) => Boolean(planFor(values).data),
     losesData: () => Boolean(latest.data?.Losses.length),
     preview: (values) => h('div', { class: 'prose command-preview' }, intro?.(values), whenLoaded(planFor(values), showPlan)),

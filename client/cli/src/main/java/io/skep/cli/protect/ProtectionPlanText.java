@@ -7,6 +7,7 @@ import io.skep.apitypes.volume.ReplicationDetails.Method;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.JsonFields;
 import io.skep.common.ByteSizes;
+import io.skep.common.ControlCharacters;
 import io.skep.common.HumanDuration;
 import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
@@ -61,7 +62,7 @@ final class ProtectionPlanText {
                         .flatMap(item -> item.services().stream()));
         plan.notes().forEach(note -> text.add("Note", note));
         plan.obstacles().forEach(obstacle -> text.add("Cannot follow", obstacle));
-        return text.lines.stream().map(JsonFields::printable).toList();
+        return text.lines.stream().map(ControlCharacters::escape).toList();
     }
 
     private void addTable() {
@@ -196,6 +197,6 @@ final class ProtectionPlanText {
     }
 
     private void add(String title, String text) {
-        lines.add("%-14s %s".formatted(title, text));
+        lines.add("%-14s %s".formatted(title, JsonFields.printable(text)));
     }
 }

@@ -49,8 +49,9 @@ abstract class ServiceChangeCommand extends ApiCommand {
                 : JsonView.read(
                         JsonText.compactWithoutNulls(change.apply(service)).getBytes(StandardCharsets.UTF_8));
         List<StackChange.Field> fields = SpecDiff.between(service.at("Spec"), after).stream()
-// The daemon omits an empty list.
-.filter(field -> !(field.before().isEmpty() && field.after().equals("[]"))).toList();
+                // The daemon omits an empty list.
+                .filter(field -> !(field.before().isEmpty() && field.after().equals("[]")))
+                .toList();
         print("Would " + (change == null ? "roll back " : "update ") + target.name()
                 + (fields.isEmpty() ? ", with the same spec" : ":"));
         DiffRedactor redactor = new DiffRedactor(Map.of(), Map.of());

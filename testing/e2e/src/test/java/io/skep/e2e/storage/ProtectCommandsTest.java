@@ -76,7 +76,11 @@ class ProtectCommandsTest {
     void coversAllDataThroughAConversionAFailoverAndTheWayBack() {
         assertThat(protect("--dry-run").expect())
                 .containsPattern("shop/uploads +periodic +" + home.name() + " +" + manager.name())
-                .contains("shop/dumps", "cache of shop_web: it is disposable", "is needed for the quorum");
+                .contains(
+                        "   METHOD   ",
+                        "shop/dumps",
+                        "cache of shop_web: it is disposable",
+                        "is needed for the quorum");
         assertThat(protect("--convert", projects + "/shop/db").expectFailure()).contains("would not be synchronous");
         assertThat(manager.skep("volume", "ls").expect()).doesNotContain("periodic");
 

@@ -120,7 +120,7 @@ function loginFields(route) {
   return [
     { name: 'login', label: 'Require a login', kind: 'checkbox', value: required ? 'true' : '' },
     { name: 'users', label: 'Users', value: entry?.Users.join(',') ?? '', help: 'Separated by commas. Empty admits all users.', when },
-    { name: 'exempt', label: 'Not from the LAN', kind: 'checkbox', value: required && entry?.LAN === 'anyone' ? 'true' : '', when },
+    { name: 'exempt', label: 'Skip the login on the LAN', kind: 'checkbox', value: required && entry?.LAN === 'anyone' ? 'true' : '', when },
   ];
 }
 

@@ -18,7 +18,7 @@ export const declaredKeys = (section) => poll('skep/declared-settings', {}, MAX_
  * @param {Section} section
  * @param {string[]} keys
  */
-export const declaredMark = (section, ...keys) => keys.some((key) => declaredKeys(section)?.includes(key)) && h('small', {}, 'Set in cluster.yaml');
+export const declaredMark = (section, ...keys) => keys.some((key) => declaredKeys(section)?.includes(key)) && h('div', {}, h('small', {}, 'Set in cluster.yaml'));
 
 /** @param {string} settings */
 const ownedNotice = (settings) =>

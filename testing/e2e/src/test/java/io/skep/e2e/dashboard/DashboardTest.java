@@ -444,6 +444,8 @@ class DashboardTest {
         browser.awaitTextIn("dialog [role=alert]", "there is no restic repository");
         browser.type(Browser.ESCAPE);
         browser.press("Apps");
+        browser.awaitTextIn("[aria-label=Apps]", "backup only failed");
+        browser.press("shop");
         browser.awaitTextIn(".findings", "backup of volume shop_data failed");
         browser.press("Storage");
         browser.awaitText("shop_data pinned no recent backup");

@@ -107,6 +107,7 @@ class CommandTreeTest {
             "registry restore",
             "registry rm",
             "stack deploy",
+            "stack fetch",
             "stack follow",
             "stack recipient",
             "stack sync",

@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
@@ -234,19 +235,27 @@ class DashboardServerTest {
     @Test
     void composeFileCannotReadThisHost(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("private.env"), "PASSWORD=hunter2");
-        String request = "{\"Name\": \"shop\", \"Text\": \"services: {web: {%s}}\"}";
 
-        assertThat(compose("plan", request.formatted("image: web, env_file: " + file)))
+        assertThat(compose("plan", pasted("image: web, env_file: " + file)))
                 .contains("\"Valid\":false", "private.env")
                 .doesNotContain("hunter2");
-        assertThat(compose("deploy", request.formatted("image: '${PATH:?no such variable}'")))
+        assertThat(compose("deploy", pasted("image: '${PATH:?no such variable}'")))
                 .contains("\"Deployed\":false", "no such variable");
-        assertThat(compose("plan", "{\"Files\": {\"a\": \"?\"}}"))
+        assertThat(compose("plan", "{\"Edited\": {\"Files\": [{\"Content\": \"?\"}]}}"))
                 .startsWith("HTTP/1.1 400")
-                .endsWith("expected Base64");
+                .contains("is not base64");
         assertThat(compose("plan", "{")).startsWith("HTTP/1.1 400");
         assertThat(compose("remove", "{}")).startsWith("HTTP/1.1 404");
-        assertThat(engine.heads).isEmpty();
+        // The editor reads the deployed stack before it parses the files.
+        assertThat(engine.heads).allMatch(head -> head.startsWith("GET ") && !head.contains("hunter2"));
+    }
+
+    private static String pasted(String service) {
+        byte[] file = ("services: {web: {" + service + "}}").getBytes(StandardCharsets.UTF_8);
+        return """
+                {"Name": "shop", "Edited": {"ComposeFiles": ["compose.yaml"],
+                 "Files": [{"Path": "compose.yaml", "Kind": "compose", "Content": "%s"}]}}
+                """.formatted(Base64.getEncoder().encodeToString(file));
     }
 
     @Test

@@ -103,7 +103,7 @@ function scheduleForm(status) {
     preview: (values) => [
       h('p', {}, `Keeps ${retentionText(retention(values))}.`),
       RETENTION.some(([name]) => Number(values[name]) < (status[name] ?? 0)) &&
-        notice('warning', 'The next run deletes the other backups of all volumes and of the cluster state from ', code(status.Location), '.'),
+        notice('warning', 'The next run deletes the other backups of all volumes and of the cluster state in ', code(status.Location), '.'),
       sectionNotice('backup'),
     ],
     command: ({ every, start, KeepLast, KeepDaily, KeepWeekly, KeepMonthly }) => skepCommand(['backup', 'configure'],

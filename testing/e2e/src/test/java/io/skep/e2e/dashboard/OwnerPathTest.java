@@ -57,7 +57,7 @@ class OwnerPathTest {
     private static final String RECORD = """
             const send = window.fetch;
             window.fetch = (url, { method, body, ...rest }) => {
-              if (method !== 'GET' && !/(fixes|preview|plan)$/.test(url)) {
+              if (method !== 'GET' && !/(fixes|preview|plan|open)$/.test(url)) {
                 sessionStorage.requests = JSON.stringify([...JSON.parse(sessionStorage.requests ?? '[]'), { url, method, body }]);
               }
               return send(url, { method, body, ...rest });
@@ -70,6 +70,11 @@ class OwnerPathTest {
               responses.push(`${url} ${await response.text()}`);
             }
             return responses;""";
+
+    private static final String READ_FILES = """
+            const { compose } = await import('/lib/api.js');
+            const { Source } = await compose('open', { Name: arguments[0] });
+            return Source.Project.Files.map((file) => atob(file.Content)).join();""";
 
     private final Lab lab = new Lab("path");
     private final List<AutoCloseable> started = new ArrayList<>();
@@ -306,6 +311,7 @@ class OwnerPathTest {
         viewer.open(PasskeyLogin.ORIGIN + "/#/deploy/" + app);
         viewer.awaitText("Edit " + app, "denied");
         assertThat(viewer.run("return document.querySelector('textarea')")).isNull();
+        assertThat(viewer.run(READ_FILES, app)).asString().as("generated from what a viewer sees").contains("ntfy:1.2").doesNotContain("# Push messages", SECRET);
 
         viewer.open(address());
         viewer.awaitText("No access to " + app + ".home", "logged in as ben");

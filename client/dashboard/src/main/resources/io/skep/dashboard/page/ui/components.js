@@ -20,7 +20,7 @@ const searches = new Map();
 let copiedCommand = '';
 
 /** @param {string} name */
-const nameParts = (name) => name.split(/(?<=\w[/:@_=,-]|[a-z]\.)/i)
+const nameParts = (name) => name.split(/(?<=\w[/:@_=,-]|[a-z]\.)(?!\/\/)/i)
   .map((part, index) => [index > 0 && h('wbr', {}), part.length < ID_LENGTH_MIN ? part : h('span', { class: 'anywhere' }, part)]);
 
 /**

@@ -311,7 +311,11 @@ class OwnerPathTest {
         viewer.open(PasskeyLogin.ORIGIN + "/#/deploy/" + app);
         viewer.awaitText("Edit " + app, "denied");
         assertThat(viewer.run("return document.querySelector('textarea')")).isNull();
-        assertThat(viewer.run(READ_FILES, app)).asString().as("generated from what a viewer sees").contains("ntfy:1.2").doesNotContain("# Push messages", SECRET);
+        assertThat(viewer.run(READ_FILES, app))
+                .asString()
+                .as("generated from what a viewer sees")
+                .contains("ntfy:1.2")
+                .doesNotContain("# Push messages", SECRET);
 
         viewer.open(address());
         viewer.awaitText("No access to " + app + ".home", "logged in as ben");

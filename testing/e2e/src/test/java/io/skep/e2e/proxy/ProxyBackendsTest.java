@@ -77,7 +77,12 @@ class ProxyBackendsTest {
                 "far-lost", "is not announced on network ingress");
         awaitReported(expected.keySet());
         expected.forEach((service, cause) -> {
-            assertThat(manager.skep("status").out()).contains(cause);
+            // A probe can report the outage before the mesh has found its cause.
+            Await.until(
+                    cause,
+                    FINDING,
+                    () -> manager.skep("status").out().contains(cause),
+                    () -> manager.skep("status").out());
             assertThat(manager.skep("why", service).out()).contains(cause);
         });
 

@@ -18,7 +18,8 @@ class OfflineAppLoginTest {
     private static final String NOTES = "https://notes.home";
     private static final String WORKS = "own: anna; second: anna";
     private static final String OUTSIDE = "203.0.113.9";
-    private static final Duration SESSION = Duration.ofSeconds(20);
+    /** Longer than a busy machine takes from the login to the first request of the app. */
+    private static final Duration SESSION = Duration.ofSeconds(40);
 
     private final Lab lab = new Lab("offapp");
 

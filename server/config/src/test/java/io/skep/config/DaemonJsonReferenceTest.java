@@ -11,20 +11,18 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Generates docs/reference/daemon-json.md from the key table, and fails if the committed page differs. */
+/** Generates the tables of keys in docs/reference/daemon-json.md, and fails if the committed page differs. */
 class DaemonJsonReferenceTest {
     private static final Path PAGE = Path.of("../../docs/reference/daemon-json.md");
 
     @Test
     void committedPageIsUpToDate() throws IOException {
-        String page = """
-                # daemon.json
-
-                Every key of `/etc/skep/daemon.json`, with its `skepd` flag. See [Configuration](configuration.md) for precedence and examples.
-
-                `DaemonJsonReferenceTest` generates this page from the daemon's key table.
-
+        String committed = Files.readString(PAGE);
+        String page = committed.substring(0, committed.indexOf("## Keys\n"))
+                + """
                 ## Keys
+
+                Every key of `/etc/skep/daemon.json`, with its `skepd` flag. `DaemonJsonReferenceTest` generates the rest of this page.
 
                 The `reload` column says whether `systemctl reload skepd` applies a change. Other changes need a restart.
 
@@ -48,14 +46,14 @@ class DaemonJsonReferenceTest {
 
                 %s
                 """.formatted(
-                        table(
-                                "| key | flag | value | default | reload | description |",
-                                Arrays.stream(ConfigKey.values())
-                                        .map(DaemonJsonReferenceTest::row)
-                                        .toList()),
-                        table("| flag | description |", flagsWithoutKey()),
-                        table("| key | flag | reason |", foreign(true)),
-                        table("| key | flag | alternative |", foreign(false)));
+                                table(
+                                        "| key | flag | value | default | reload | description |",
+                                        Arrays.stream(ConfigKey.values())
+                                                .map(DaemonJsonReferenceTest::row)
+                                                .toList()),
+                                table("| flag | description |", flagsWithoutKey()),
+                                table("| key | flag | reason |", foreign(true)),
+                                table("| key | flag | alternative |", foreign(false)));
         Path generated = Files.createDirectories(Path.of("target")).resolve(PAGE.getFileName());
         Files.writeString(generated, page);
 

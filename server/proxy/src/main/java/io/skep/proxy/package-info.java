@@ -5,7 +5,7 @@
  *   <li>{@link NodeProxy}, {@link ProxyRenderer}, {@link Haproxy}: renders HAProxy's configuration; starts, adopts and
  *       updates the process.
  *   <li>{@link BackendMonitor}, {@link RouteWatch}, {@link ProbeClient}, {@link ProbeSeries}: probes routes, declared
- *       ports and another node's proxy. See docs/internals/proxy.md#probes.
+ *       ports and another node's proxy. See docs/internals/networking.md#probes.
  *   <li>{@link DeviceRenderer}, {@link DeviceCheck}, {@link DeviceDiagnosis}: a device's {@code Host} and redirects;
  *       finds the setting that a failing device needs.
  *   <li>{@link RequestLog}, {@link RequestRing}: the request log, from HAProxy's ring buffer.

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out this node's orders for periodic copies. See docs/internals/periodic-copies.md. */
+/** Carries out this node's orders for periodic copies. See docs/internals/volumes.md#periodic-copies. */
 final class PeriodicWorkers {
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicWorkers.class);
 

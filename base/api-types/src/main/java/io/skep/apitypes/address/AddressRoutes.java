@@ -4,8 +4,8 @@ import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 
 /**
- * Floating address. {@code skep address} manages the <a href="../guides/floating-address.md">floating address</a> with
- * these endpoints.
+ * Floating address. {@code skep address} manages the <a href="../guides/floating-address.md#floating-address">floating
+ * address</a> with these endpoints.
  */
 public final class AddressRoutes {
     /** Returns the address and its holder. It needs no quorum. */

@@ -22,7 +22,7 @@ public record RestoredState(
      * The options of a restore.
      *
      * @param dryRun whether to only list the changes
-     * @param rehearsal whether to <a href="../operations/volume-backups.md#rehearse-a-restore">rehearse</a> the restore
+     * @param rehearsal whether to <a href="../operations/backup.md#rehearse-a-restore">rehearse</a> the restore
      * @param pauseDeployments whether to <a href="../operations/backup.md#what-resumes">pause automatic deployments</a>
      * @param advertiseAddr as for {@code skep swarm init}
      * @param listenAddr as for {@code skep swarm init}

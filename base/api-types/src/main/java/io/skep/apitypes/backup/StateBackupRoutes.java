@@ -3,7 +3,7 @@ package io.skep.apitypes.backup;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 
-/** Backups of the cluster state. See <a href="../operations/backup.md">Backup</a>. */
+/** Backups of the cluster state. See <a href="../operations/backup.md#backups-of-the-cluster-state">Backup</a>. */
 public final class StateBackupRoutes {
     /** Returns a backup of the cluster state, as an age file. */
     public static final ApiRoute<None, StateBackupRequest, None> CREATE = ApiRoute.of("POST", "/skep/backup/state")

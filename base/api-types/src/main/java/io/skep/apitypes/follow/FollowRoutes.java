@@ -7,8 +7,8 @@ import io.skep.apitypes.PutResult;
 import java.util.List;
 
 /**
- * Deployment from git. The cluster <a href="../guides/git-deployment.md">deploys a stack from a repository</a>. A
- * viewer needs {@code --allow environment} to see logs and causes of failure.
+ * Deployment from git. The cluster <a href="../guides/image-updates.md#deployment-from-git">deploys a stack from a
+ * repository</a>. A viewer needs {@code --allow environment} to see logs and causes of failure.
  */
 public final class FollowRoutes {
     /** Lists the followed stacks without their logs, for {@code skep stack following}. */

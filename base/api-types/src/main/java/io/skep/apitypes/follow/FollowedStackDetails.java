@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param allowHttpToken whether the token may be sent to an {@code http://} URL
  * @param owner the user whose permissions the deployments have
  * @param credentials the names of the stored credentials
- * @param state its <a href="../guides/git-deployment.md#after-a-push">state</a>
+ * @param state its <a href="../guides/image-updates.md#after-a-push">state</a>
  * @param error the cause of that state, or empty
  * @param headCommit the branch's latest known commit
  * @param appliedCommit the deployed commit

@@ -6,7 +6,7 @@ import io.skep.apitypes.None;
 import io.skep.apitypes.PutResult;
 import java.util.List;
 
-/** Notifications. {@code skep notify} manages the <a href="../guides/notifications.md">channels</a>. */
+/** Notifications. {@code skep notify} manages the <a href="../operations/monitoring.md#notifications">channels</a>. */
 public final class NotificationRoutes {
     /** Lists the notification channels, without their credentials. */
     public static final ApiRoute<None, None, List<ChannelSummary>> LIST =

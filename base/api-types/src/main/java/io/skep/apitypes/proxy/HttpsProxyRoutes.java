@@ -5,7 +5,7 @@ import io.skep.apitypes.None;
 
 /**
  * HTTPS proxy. {@code skep proxy} manages the <a href="../guides/https.md">proxy</a> and its <a
- * href="../guides/https-certificates.md">certificates</a> with these endpoints.
+ * href="../guides/https.md#certificates-for-https">certificates</a> with these endpoints.
  *
  * <p>{@code GET /skep/usage/history?kind=route} has the metrics {@code Requests}, {@code ClientErrors} and
  * {@code ServerErrors}; a route's {@code name} is its host and path.

@@ -12,7 +12,8 @@ import java.util.Map;
  * @param closePorts the container's TCP ports to stop publishing, because they would bypass a login
  * @param replacesTasks whether the update replaces the service's tasks
  * @param exposureChanges the ways into the service that change
- * @param widenings up to 20 warnings about <a href="../guides/exposure.md">restrictions that are weakened</a>
+ * @param widenings up to 20 warnings about <a href="../guides/exposure.md#who-can-reach-an-app">restrictions that are
+ *     weakened</a>
  * @param warnings about the resulting names, such as a login that nobody can reach
  */
 public record NamePreview(

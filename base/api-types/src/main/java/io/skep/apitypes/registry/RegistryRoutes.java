@@ -5,7 +5,7 @@ import io.skep.apitypes.None;
 
 /**
  * Cluster registry. Managers also serve the registry itself, the OCI distribution API, under {@code /v2/}. See the <a
- * href="../guides/registry.md">registry guide</a>.
+ * href="../guides/builds.md#registry">registry guide</a>.
  */
 public final class RegistryRoutes {
     /** Returns the registry's settings and images. */

@@ -70,8 +70,8 @@ public final class DeploymentRoutes {
             .returns(DeploymentHistory.class);
 
     /**
-     * Returns the <a href="../guides/stored-files.md">stored files</a> of a stack, with their variables, to its
-     * operators.
+     * Returns the <a href="../guides/dashboard.md#stored-files-and-the-editor">stored files</a> of a stack, with their
+     * variables, to its operators.
      */
     public static final ApiRoute<StoredSource.Query, None, StoredSource> SOURCE = ApiRoute.of(
                     "GET", "/skep/stacks/{name}/source")

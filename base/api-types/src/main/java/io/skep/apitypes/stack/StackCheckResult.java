@@ -12,13 +12,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param errors the rejected objects
  * @param services a result for each accepted service, in the order of the request
- * @param dataChanges up to 100 paths that <a href="../guides/volumes.md#change-a-mount">would get other data</a>
+ * @param dataChanges up to 100 paths that <a href="../guides/protect.md#change-a-mount">would get other data</a>
  * @param pathsWithFiles those of the request's {@code Paths} that a service mounts and that have files on a node
  * @param olderImages by service name, a warning if a new service has an older image than the one that last used the
  *     stack's data
  * @param missingVolumes the named volumes that no service mounts yet, and that no responding Skep node has
  * @param exposureChanges the ways into the services that change
- * @param widenings up to 20 warnings about <a href="../guides/exposure.md">restrictions that are weakened</a>
+ * @param widenings up to 20 warnings about <a href="../guides/exposure.md#who-can-reach-an-app">restrictions that are
+ *     weakened</a>
  */
 public record StackCheckResult(
         List<Rejection> errors,

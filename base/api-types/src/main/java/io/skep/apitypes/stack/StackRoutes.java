@@ -27,7 +27,7 @@ public final class StackRoutes {
 
     /**
      * Builds an image from directories of this node, and pushes it. <a
-     * href="../guides/git-secrets-and-builds.md#build-images">Followed stacks</a> use it.
+     * href="../guides/image-updates.md#build-images">Followed stacks</a> use it.
      *
      * <p>The response is a stream like that of {@code POST /build}. Its last line has the image's digest or an error.
      * The build history has no record of it.

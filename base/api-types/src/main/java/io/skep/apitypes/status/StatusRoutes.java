@@ -23,8 +23,8 @@ public final class StatusRoutes {
             .returns(Explanation.class);
 
     /**
-     * Returns the <a href="../operations/node-conditions.md">conditions</a> of this node and, on a manager, of all
-     * nodes. All nodes serve it, for {@code skep doctor}. It works without a quorum.
+     * Returns the <a href="metrics.md#node-conditions">conditions</a> of this node and, on a manager, of all nodes. All
+     * nodes serve it, for {@code skep doctor}. It works without a quorum.
      */
     public static final ApiRoute<None, None, ConditionList> CONDITIONS =
             ApiRoute.of("GET", "/skep/conditions").returns(ConditionList.class);

@@ -5,7 +5,7 @@ import io.skep.apitypes.DryRunQuery;
 import io.skep.apitypes.None;
 import io.skep.apitypes.PutResult;
 
-/** Image updates. See <a href="../guides/image-updates.md">automatic image updates</a>. */
+/** Image updates. See <a href="../guides/image-updates.md#automatic-image-updates">automatic image updates</a>. */
 public final class ImageUpdateRoutes {
     /** Lists the services with an update policy, for {@code skep update ls}. */
     public static final ApiRoute<None, None, ImageUpdateListing> LIST =

@@ -4,7 +4,7 @@ import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 
 /**
- * Data of stacks. The cluster remembers <a href="../guides/volumes.md#the-same-file-gets-the-same-data">the data that
+ * Data of stacks. The cluster remembers <a href="../guides/protect.md#the-same-file-gets-the-same-data">the data that
  * mounts have used</a>.
  */
 public final class StackDataRoutes {

@@ -3,7 +3,7 @@ package io.skep.apitypes.volume;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 
-/** Volume moves. See <a href="../guides/volumes.md#move-a-volume">Move a volume</a>. */
+/** Volume moves. See <a href="../guides/protect.md#move-a-volume">Move a volume</a>. */
 public final class VolumeMoveRoutes {
     /** Starts a move, unless one to that node is under way. */
     public static final ApiRoute<None, MoveDetails.Request, MoveDetails> START = ApiRoute.of(

@@ -5,7 +5,7 @@ import io.skep.apitypes.None;
 
 /**
  * Replicated volumes. Each request responds at once. The {@code Kind} of a <a
- * href="../guides/volumes.md#replicate-a-volume">replicated volume</a> stays {@code pinned}, and its {@code Copies}
+ * href="../guides/protect.md#replicate-a-volume">replicated volume</a> stays {@code pinned}, and its {@code Copies}
  * include the standby's.
  */
 public final class VolumeReplicationRoutes {

@@ -4,8 +4,8 @@ import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.None;
 
 /**
- * Pinned volumes. See the <a href="../guides/volumes.md">volumes guide</a>. Only administrators see volumes that are
- * not pinned or shared.
+ * Pinned volumes. See the <a href="../guides/protect.md#pinned-and-replicated-volumes">volumes guide</a>. Only
+ * administrators see volumes that are not pinned or shared.
  */
 public final class VolumeRoutes {
     /** Lists the volumes of all nodes. */

@@ -56,7 +56,7 @@ public enum SkepLabel {
             0,
             grant("name"),
             "names, separated by commas or spaces",
-            "extra names in the [LAN DNS](../guides/lan-dns.md)"),
+            "extra names in the [LAN DNS](../guides/floating-address.md#lan-dns)"),
 
     // Updates and moves
     UPDATE(
@@ -66,7 +66,7 @@ public enum SkepLabel {
             5,
             OPERATOR,
             "`notify`, `digest`, `patch`, `minor`",
-            "reports or installs [newer images](../guides/image-updates.md)"),
+            "reports or installs [newer images](../guides/image-updates.md#automatic-image-updates)"),
     UPDATE_WINDOW(
             "io.skep.update.window",
             List.of(SERVICE),
@@ -131,7 +131,7 @@ public enum SkepLabel {
             0,
             OPERATOR,
             "a duration; default `5m`",
-            "how long a `start-first` task on a [drained node](../guides/rebalancing.md#drain-a-node) waits"
+            "how long a `start-first` task on a [drained node](../operations/hosts.md#drain-a-node) waits"
                     + " for its replacement"),
     REBALANCE(
             "io.skep.rebalance",
@@ -140,7 +140,7 @@ public enum SkepLabel {
             0,
             OPERATOR,
             "`true`, `false`",
-            "a [rebalance](../guides/rebalancing.md) moves its tasks despite local data, or never"),
+            "a [rebalance](../operations/hosts.md#rebalance-and-drain) moves its tasks despite local data, or never"),
     ROTATE(
             "io.skep.rotate",
             List.of(SECRET, CONFIG),
@@ -148,7 +148,7 @@ public enum SkepLabel {
             0,
             OPERATOR,
             "`true`, `false`",
-            "`docker stack deploy` [creates a version](../guides/secrets.md#versions-and-the-docker-cli) when"
+            "`docker stack deploy` [creates a version](../guides/compose.md#versions-and-the-docker-cli) when"
                     + " the file has changed"),
 
     // The data of a service
@@ -255,7 +255,7 @@ public enum SkepLabel {
             0,
             OPERATOR,
             "`pause`, `stop`, `live`, `off`",
-            "how a volume is [backed up](../operations/volume-backups.md#consistency); the volume's label wins"),
+            "how a volume is [backed up](../operations/backup.md#consistency); the volume's label wins"),
     BACKUP_COMMAND(
             "io.skep.backup.command",
             List.of(SERVICE),
@@ -272,7 +272,7 @@ public enum SkepLabel {
             OPERATOR,
             "mount targets, separated by commas",
             "these mounts are not reported as"
-                    + " [unprotected](../operations/volume-backups.md#what-is-backed-up), and safe updates do not copy them"),
+                    + " [unprotected](../operations/backup.md#what-is-backed-up), and safe updates do not copy them"),
     BACKUP_ELSEWHERE(
             "io.skep.backup.elsewhere",
             List.of(SERVICE),
@@ -280,7 +280,7 @@ public enum SkepLabel {
             0,
             OPERATOR,
             "mount targets, separated by commas",
-            "these mounts are not reported as [unprotected](../operations/volume-backups.md#what-is-backed-up), but"
+            "these mounts are not reported as [unprotected](../operations/backup.md#what-is-backed-up), but"
                     + " safe updates still protect them"),
     BACKUP_MOUNTS(
             "io.skep.backup.mounts",
@@ -289,7 +289,7 @@ public enum SkepLabel {
             5,
             OPERATOR,
             "mount targets, separated by commas",
-            "pins and [backs up](../operations/volume-backups.md#binds-and-the-volumes-of-an-image) these"
+            "pins and [backs up](../operations/backup.md#binds-and-the-volumes-of-an-image) these"
                     + " binds and anonymous or image volumes"),
     DATA_MOUNTS(
             "io.skep.data.mounts",
@@ -381,7 +381,7 @@ public enum SkepLabel {
             4,
             grant("host-device"),
             "`/dev/PATH[:CONTAINER_PATH][:rwm]` or CDI names, separated by commas",
-            "passes [devices](../guides/devices.md) to the tasks, and places them on nodes that have them"),
+            "passes [devices](../guides/compose.md#devices-and-container-options) to the tasks, and places them on nodes that have them"),
     GPUS(
             "io.skep.gpus",
             List.of(SERVICE),
@@ -389,7 +389,7 @@ public enum SkepLabel {
             4,
             grant("gpus"),
             "`all`, or a number",
-            "passes [GPUs](../guides/devices.md#cdi-and-gpus) to the tasks, and places them on nodes that have"
+            "passes [GPUs](../guides/compose.md#cdi-and-gpus) to the tasks, and places them on nodes that have"
                     + " them"),
     PRIVILEGED(
             "io.skep.privileged",
@@ -413,7 +413,7 @@ public enum SkepLabel {
             USER,
             4,
             grant("security-opt"),
-            "see [container options](../guides/devices.md)",
+            "see [container options](../guides/compose.md#devices-and-container-options)",
             "like `docker run --security-opt`"),
     GROUP_ADD(
             "io.skep.group-add",
@@ -441,8 +441,8 @@ public enum SkepLabel {
             4,
             OPERATOR,
             "`pinned`, `replicated`, `ephemeral`, `shared`",
-            "overrides the [volume policy](../guides/volumes.md#pin-volumes); `replicated` keeps a [second"
-                    + " copy](../guides/volumes.md#replicate-a-volume), and needs level 6; `shared` puts it on the"
+            "overrides the [volume policy](../guides/protect.md#pin-volumes); `replicated` keeps a [second"
+                    + " copy](../guides/protect.md#replicate-a-volume), and needs level 6; `shared` puts it on the"
                     + " [cluster file system](../guides/storage.md#shared-volumes)"),
     VOLUME_SIZE(
             "io.skep.volume.size",
@@ -451,7 +451,7 @@ public enum SkepLabel {
             6,
             OPERATOR,
             "a size",
-            "the space that a new [replicated volume](../guides/volumes.md#size) reserves at least; without it, the volume is sparse"),
+            "the space that a new [replicated volume](../guides/protect.md#size) reserves at least; without it, the volume is sparse"),
     VOLUME_WRITERS(
             "io.skep.volume.writers",
             List.of(LabelTarget.VOLUME),
@@ -460,7 +460,7 @@ public enum SkepLabel {
             OPERATOR,
             "`one`, `many`",
             "whether [a second task that writes to it"
-                    + " waits](../guides/volumes.md#one-database-server-per-directory); by default it does for"
+                    + " waits](../guides/protect.md#one-database-server-per-directory); by default it does for"
                     + " PostgreSQL and Redis"),
     VOLUME_ANONYMOUS(
             "io.skep.volume.anonymous",
@@ -527,7 +527,7 @@ public enum SkepLabel {
             4,
             SCOPE,
             "`SERVICE[:CONDITION][?]`, separated by commas",
-            "tasks wait for [those services](../guides/start-order.md)"),
+            "tasks wait for [those services](../guides/compose.md#start-order)"),
     COMPOSE(
             "io.skep.compose",
             List.of(SERVICE),
@@ -578,7 +578,7 @@ public enum SkepLabel {
             5,
             SCOPE,
             "`service:NAME`, `none`",
-            "a [network mode](../guides/network-modes.md)"),
+            "a [network mode](../guides/ports-and-names.md#network-modes-and-fixed-addresses)"),
     ADDRESSES(
             "io.skep.addresses",
             List.of(SERVICE),
@@ -586,7 +586,7 @@ public enum SkepLabel {
             5,
             SCOPE,
             "`NETWORK=IP`, separated by commas",
-            "the [fixed addresses](../guides/network-modes.md) of a single replica"),
+            "the [fixed addresses](../guides/ports-and-names.md#network-modes-and-fixed-addresses) of a single replica"),
     RESERVED(
             "io.skep.reserved",
             List.of(NETWORK),
@@ -619,7 +619,7 @@ public enum SkepLabel {
             7,
             OPERATOR,
             "`off`, or `/PATH`, `PORT` and `PORT/PATH`, separated by commas",
-            "the path that Skep [requests](../guides/probes.md) to see whether the service responds; a published port that it names is probed too"),
+            "the path that Skep [requests](../operations/monitoring.md#probes) to see whether the service responds; a published port that it names is probed too"),
     PROXY_HOST(
             "io.skep.proxy.host",
             List.of(SERVICE),
@@ -708,7 +708,7 @@ public enum SkepLabel {
             0,
             OPERATOR,
             "names, separated by commas",
-            "the secret is [your own certificate](../guides/https-certificates.md) for these names"),
+            "the secret is [your own certificate](../guides/https.md#certificates-for-https) for these names"),
 
     TLS_NAMES(
             "io.skep.tls.names",
@@ -717,7 +717,7 @@ public enum SkepLabel {
             6,
             grant("name"),
             "up to 64 DNS names, separated by commas or spaces",
-            "its tasks get the [certificates and keys](../guides/https-certificates.md#certificates-as-files) of these names"),
+            "its tasks get the [certificates and keys](../guides/https.md#certificates-as-files) of these names"),
     TLS_SIGNAL(
             "io.skep.tls.signal",
             List.of(SERVICE),
@@ -733,7 +733,7 @@ public enum SkepLabel {
             6,
             OPERATOR,
             "`true`, `false`",
-            "its tasks [trust the private CA](../guides/https-certificates.md#calls-between-apps)"),
+            "its tasks [trust the private CA](../guides/https.md#calls-between-apps)"),
 
     // Nodes and the cluster
     REGISTRY(
@@ -743,7 +743,7 @@ public enum SkepLabel {
             0,
             ADMIN,
             "`pull`, `push`",
-            "the worker may pull every image of the [cluster registry](../guides/registry.md), or also push"),
+            "the worker may pull every image of the [cluster registry](../guides/builds.md#registry), or also push"),
     VERSION(
             "io.skep.version",
             List.of(ENGINE),
@@ -828,7 +828,7 @@ public enum SkepLabel {
             0,
             OPERATOR,
             "the digests of the build's inputs and of its image",
-            "a [followed stack builds](../guides/git-secrets-and-builds.md#build-images) the image again only"
+            "a [followed stack builds](../guides/image-updates.md#build-images) the image again only"
                     + " if the inputs change"),
     DEPLOY_UNFINISHED(
             "io.skep.deploy.unfinished",

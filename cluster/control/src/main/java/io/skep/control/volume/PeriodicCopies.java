@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Queries and changes the periodic copies of one volume. See docs/internals/periodic-copies.md. */
+/** Queries and changes the periodic copies of one volume. See docs/internals/volumes.md#periodic-copies. */
 public final class PeriodicCopies {
     public static final Duration INTERVAL_DEFAULT = Duration.ofMinutes(15);
 

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries and changes the replication of a volume. docs/internals/replication.md explains the states.
+ * Queries and changes the replication of a volume. docs/internals/volumes.md#replicated-volumes explains the states.
  *
  * <pre>
  * from                      to               when

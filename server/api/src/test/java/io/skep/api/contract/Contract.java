@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** A list of subjects, such as commands or routes, and the facts about each. In a file, the facts are indented. */
 public final class Contract {
     public static final String ADVICE =
-            "promises of a release that this build breaks; restore them (see docs/internals/compatibility.md)";
+            "promises of a release that this build breaks; restore them (see docs/internals/testing.md#compatibility)";
 
     private final List<Subject> subjects = new ArrayList<>();
 

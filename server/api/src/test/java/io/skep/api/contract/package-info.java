@@ -1,4 +1,4 @@
-/** The files of a recorded contract; see docs/internals/compatibility.md. */
+/** The files of a recorded contract; see docs/internals/testing.md#compatibility. */
 @NullMarked
 package io.skep.api.contract;
 

@@ -1,5 +1,5 @@
 /**
- * The Prometheus endpoint on {@code metrics-addr}. docs/reference/metrics.md lists what it exports.
+ * The Prometheus endpoint on {@code metrics-addr}. docs/reference/metrics.md#metrics lists what it exports.
  *
  * <p>It is idle until the first scrape. Start with {@link MetricsServer}, {@link MetricsScraper},
  * {@link ClusterMetrics} and {@link ContainerMetrics}.

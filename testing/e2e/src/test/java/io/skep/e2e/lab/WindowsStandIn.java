@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /**
  * A Linux Docker Engine that reports the OS {@code windows}, and lacks what Windows lacks on the network. It runs Linux
- * images. {@code docs/internals/windows.md} lists the differences.
+ * images. {@code docs/internals/containers.md#docker-engine-on-windows} lists the differences.
  */
 public final class WindowsStandIn {
     private static final Path PROGRAMS =

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +20,7 @@ public final class ManualPage {
     private static final Pattern COMMENT = Pattern.compile("\\s*<!--\\s*(.*?)\\s*-->\\s*");
     private static final Pattern MARKER =
             Pattern.compile("(not run|before|after|file|fails|run table)(?: `([^`]+)`)?(?::\\s*(\\S.*))?");
+    private static final Pattern PART = Pattern.compile("<!-- part: ([a-z0-9-]+) -->");
     private static final Pattern FENCE = Pattern.compile("( *)(```+|~~~+)\\s*(\\S*).*");
     private static final Pattern HEREDOC = Pattern.compile("(?<!<)<<-?\\s*['\"]?(\\w+)");
     private static final Pattern CONTINUATION = Pattern.compile("\\s.*|(done|fi|else|elif|esac|then|do)\\b.*|[})].*");
@@ -30,8 +33,9 @@ public final class ManualPage {
 
     private final String name;
     private final List<String> lines;
-    private final List<Step> steps = new ArrayList<>();
+    private final Map<String, List<Step>> parts = new LinkedHashMap<>();
     private final List<Marker> markers = new ArrayList<>();
+    private List<Step> steps = new ArrayList<>();
 
     /** A shell command and the line number of its code block. */
     public record Step(int line, String command, boolean fails) {}
@@ -41,21 +45,27 @@ public final class ManualPage {
     private ManualPage(String name, List<String> lines) {
         this.name = name;
         this.lines = lines;
+        parts.put("top", steps);
     }
 
     /**
-     * Returns what is to be run, in the page's order.
+     * Returns the steps of each independent part by its name, in the page's order. The first part is named "top".
      *
      * @throws IllegalArgumentException for a marker that is malformed or applies to nothing
      */
-    static List<Step> steps(String name, String markdown) {
+    static Map<String, List<Step>> parts(String name, String markdown) {
         ManualPage page = new ManualPage(name, markdown.lines().toList());
         int next = 0;
         while (next < page.lines.size()) {
             next = page.read(next);
         }
         page.requireNoMarkers(next);
-        return page.steps;
+        return page.parts;
+    }
+
+    /** Returns the steps of all parts. */
+    static List<Step> steps(String name, String markdown) {
+        return parts(name, markdown).values().stream().flatMap(List::stream).toList();
     }
 
     /** Returns the commands of the first code block after a heading of a page in docs, whatever its markers say. */
@@ -80,12 +90,15 @@ public final class ManualPage {
     private int read(int start) {
         String line = lines.get(start);
         Matcher comment = COMMENT.matcher(line);
+        Matcher part = PART.matcher(line);
         Matcher fence = FENCE.matcher(line);
         int end = start + 1;
         if (line.isBlank()) {
             return end;
         }
-        if (comment.matches()) {
+        if (part.matches()) {
+            startPart(start, part.group(1));
+        } else if (comment.matches()) {
             markers.add(marker(start, comment.group(1)));
         } else if (fence.matches()) {
             while (end < lines.size() && !lines.get(end).strip().equals(fence.group(2))) {
@@ -112,6 +125,14 @@ public final class ManualPage {
             requireNoMarkers(start);
         }
         return end;
+    }
+
+    private void startPart(int line, String part) {
+        requireNoMarkers(line);
+        steps = new ArrayList<>();
+        if (parts.putIfAbsent(part, steps) != null) {
+            throw invalid(line, "the page already has a part \"" + part + "\"; choose another name");
+        }
     }
 
     /** In Markdown an indented line directly below a paragraph or list item belongs to it. */

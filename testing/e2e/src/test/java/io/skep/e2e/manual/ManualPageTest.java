@@ -2,6 +2,7 @@ package io.skep.e2e.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
 
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
@@ -23,7 +24,28 @@ class ManualPageTest {
     /** Finds an invalid marker on any page without the cluster of {@link ManualTest}. */
     @Test
     void onlyPagesWithCommandsAreRun() throws IOException {
-        assertThat(ManualTest.pages()).contains("docs/guides/secrets.md").doesNotContain("docs/README.md");
+        assertThat(ManualTest.parts(""))
+                .map(ManualTest.Part::page)
+                .contains("docs/guides/compose.md")
+                .doesNotContain("docs/README.md");
+    }
+
+    @Test
+    void aPageOrOneOfItsPartsCanBeSelected() throws IOException {
+        assertThat(ManualTest.parts("guides/compose.md"))
+                .map(ManualTest.Part::name)
+                .contains("top", "secrets");
+        assertThat(ManualTest.parts("compose.md#secrets"))
+                .map(ManualTest.Part::name)
+                .containsExactly("secrets");
+    }
+
+    @Test
+    void eachPartHasItsOwnStepsWithTheLineNumbersOfThePage() {
+        assertThat(ManualPage.parts("page.md", "    one\n\n<!-- part: next -->\n\n## Next\n\n    two"))
+                .containsExactly(
+                        entry("top", List.of(new ManualPage.Step(1, "one", false))),
+                        entry("next", List.of(new ManualPage.Step(7, "two", false))));
     }
 
     @Test
@@ -94,6 +116,8 @@ class ManualPageTest {
     void aMarkerWithoutAReasonOrWithoutEffectIsAnError() {
         for (String page : List.of(
                 "<!-- not run -->\n\n    one",
+                "<!-- part: a -->\n\n    one\n\n<!-- part: a -->",
+                "<!-- not run: slow -->\n<!-- part: a -->\n\n    one",
                 "<!-- skip: slow -->\n\n    one",
                 "<!-- not run `two`: slow -->\n\n    one",
                 "<!-- not run: slow -->\n\nText\n\n    one")) {

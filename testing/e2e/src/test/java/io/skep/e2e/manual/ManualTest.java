@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs the examples of README.md and docs/, and every subcommand of {@code skep}, against a real cluster. The variable
- * {@code SKEP_MANUAL_PAGE} selects pages, as in {@code SKEP_MANUAL_PAGE=access.md,README.md}.
+ * {@code SKEP_MANUAL_PAGE} selects pages or their parts, as in {@code SKEP_MANUAL_PAGE=README.md,compose.md#secrets}.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Order(1)
@@ -29,6 +29,18 @@ class ManualTest {
 
     private ManualCluster cluster = new ManualCluster();
     private boolean lastPageFailed;
+
+    /** The examples of a page that share one cluster. */
+    record Part(String page, String name, List<ManualPage.Step> steps) {
+        boolean isSelectedBy(String suffix) {
+            return page.endsWith(suffix) || toString().endsWith(suffix);
+        }
+
+        @Override
+        public String toString() {
+            return page + "#" + name;
+        }
+    }
 
     @BeforeAll
     void start() throws IOException {
@@ -50,40 +62,45 @@ class ManualTest {
         cluster.close();
     }
 
-    /** Returns the selected pages that have something to run. */
-    static List<String> pages() throws IOException {
-        String selected = System.getenv().getOrDefault("SKEP_MANUAL_PAGE", "");
+    static List<Part> selectedParts() throws IOException {
+        return parts(System.getenv().getOrDefault("SKEP_MANUAL_PAGE", ""));
+    }
+
+    /** Returns the selected parts that have something to run. */
+    static List<Part> parts(String selected) throws IOException {
         try (Stream<Path> subcommands = Files.list(SUBCOMMANDS);
                 Stream<Path> docs = Files.walk(HOME.resolve("docs"))) {
             return Stream.of(subcommands.sorted(), Stream.of(HOME.resolve("README.md")), docs.sorted())
                     .flatMap(paths -> paths)
                     .map(page -> HOME.relativize(page).toString())
                     .filter(page -> page.endsWith(".md"))
-                    .filter(page -> Stream.of(selected.split(",", -1)).anyMatch(page::endsWith))
-                    .filter(page -> !steps(page).isEmpty())
+                    .flatMap(ManualTest::read)
+                    .filter(part -> Stream.of(selected.split(",", -1)).anyMatch(part::isSelectedBy))
+                    .filter(part -> !part.steps().isEmpty())
                     .toList();
         }
     }
 
-    private static List<ManualPage.Step> steps(String page) {
+    private static Stream<Part> read(String page) {
         try {
-            return ManualPage.steps(page, Files.readString(HOME.resolve(page)));
+            return ManualPage.parts(page, Files.readString(HOME.resolve(page))).entrySet().stream()
+                    .map(part -> new Part(page, part.getKey(), part.getValue()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     @ParameterizedTest
-    @MethodSource("pages")
-    void page(String name) {
+    @MethodSource("selectedParts")
+    void page(Part part) {
         lastPageFailed = true;
-        String end = "end of " + name;
-        Shell.Result result = cluster.run(ManualPage.script(name, steps(name)) + "echo '" + end + "'");
+        String end = "end of " + part;
+        Shell.Result result = cluster.run(ManualPage.script(part.page(), part.steps()) + "echo '" + end + "'");
         assertThat(result.status() == 0 && result.out().contains(end))
                 .withFailMessage(
                         "%s stopped with status %d at the last command below; fix the example, or mark it as"
                                 + " CONTRIBUTING.md says%n%s%s",
-                        name, result.status(), result.out(), result.err())
+                        part, result.status(), result.out(), result.err())
                 .isTrue();
         lastPageFailed = false;
     }

@@ -288,7 +288,7 @@ class VolumeMoveTest {
 
     /** Runs the command that follows a heading of the guide, for the volume data and this node. */
     private String runFromGuide(String heading, LabHost node) throws IOException {
-        String command = String.join("\n", ManualPage.commands("guides/volumes.md", heading))
+        String command = String.join("\n", ManualPage.commands("guides/protect.md", heading))
                 .replace("pgdata", "data")
                 .replace("pi-4", node.name());
         String path = System.getProperty("skep.home") + "/bin:" + System.getenv("PATH");

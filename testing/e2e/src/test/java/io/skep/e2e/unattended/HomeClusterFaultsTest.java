@@ -8,6 +8,7 @@ import io.skep.e2e.lab.DebianHost;
 import io.skep.e2e.lab.DebianLab;
 import io.skep.e2e.lab.LabTlsRegistry;
 import io.skep.e2e.lab.ProvisionedLab;
+import io.skep.e2e.manual.ManualPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -178,8 +179,7 @@ final class HomeClusterFaultsTest {
     private void deploysAPushWithAnEncryptedFile() throws IOException {
         String database = onCluster("docker service ps -q db_postgres");
         onCluster("PATH=$PATH:/var/cache/skep-tests/sops/bin; cd stacks/hello\n"
-                + commands(HOME.resolve("docs/guides/git-secrets-and-builds.md"))
-                        .getFirst());
+                + String.join("\n", ManualPage.commands("guides/image-updates.md", "## Encrypt secrets")));
         replace(
                 "stacks/hello/compose.yaml",
                 "\\z",

@@ -72,7 +72,7 @@ export const formerServices = ({ Mounts = [] }) => [...new Set(Mounts.filter(({ 
 export const activeMove = ({ Move }) => (Move && !['completed', 'failed', 'cancelled'].includes(Move.Phase) ? Move : undefined);
 
 /**
- * @param {string} label a status of docs/guides/volumes.md
+ * @param {string} label a status of docs/guides/protect.md#pinned-and-replicated-volumes
  * @returns {import('./model.js').Status}
  */
 export const copyStatus = (label) => ({ label, tone: TONES[label] ?? 'neutral' });

@@ -25,7 +25,7 @@ class DockerCommandsTest {
     private static final Pattern SOURCES_ABOUT_DOCKER = Pattern.compile(
             ".*/(adopt/.*|(SwarmErrors|ClusterProvider|RegistryFailures|RegistryTransport|ConfigKey|DockerPresence)\\.java)");
 
-    private static final Set<String> PAGES_ABOUT_DOCKER = Set.of("builds.md", "migrating-from-swarm.md");
+    private static final Set<String> PAGES_ABOUT_DOCKER = Set.of("migrating-from-swarm.md");
 
     @Test
     void hintsNameCommandsOfSkep() {

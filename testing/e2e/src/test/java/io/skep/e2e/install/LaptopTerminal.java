@@ -12,12 +12,15 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One shell session of a user without root, who types the password at each prompt. It prints a transcript. */
+/**
+ * One shell session of a user without root, who types the password or agrees at each prompt. It prints a transcript.
+ */
 final class LaptopTerminal implements AutoCloseable {
     static final String PASSWORD = "forty-jars";
 
     private static final String LAPTOP = System.getProperty("skep.home") + "/testing/e2e/src/test/data/manual/laptop";
     private static final Pattern PROMPT = Pattern.compile("(?i)password[^\n]*: \\z");
+    private static final String QUESTION = "Continue? [y/N] ";
     private static final Pattern EXIT = Pattern.compile("\\[exit code (\\d+)]\n");
 
     /** Covers a build from source. */
@@ -48,9 +51,9 @@ final class LaptopTerminal implements AutoCloseable {
                 System.out.print(printed);
                 return new Shell.Result(List.of(command), Integer.parseInt(exit.group(1)), printed, "");
             }
-            type(PASSWORD);
+            type(output.endsWith(QUESTION) ? "y" : PASSWORD);
             Await.until(
-                    "the password is read",
+                    "the answer is read",
                     Shell.COMMAND_TIMEOUT,
                     () -> !screenFrom(start).equals(output),
                     () -> output);
@@ -59,12 +62,13 @@ final class LaptopTerminal implements AutoCloseable {
 
     private String awaitPromptOrExit(int start) {
         Await.until(
-                "the command exits or asks for a password",
+                "the command exits or asks",
                 TIMEOUT,
                 () -> {
                     String output = screenFrom(start);
                     return !process.isAlive()
                             || EXIT.matcher(output).find()
+                            || output.endsWith(QUESTION)
                             || PROMPT.matcher(output).find();
                 },
                 () -> screenFrom(start));

@@ -22,6 +22,7 @@ import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.apitypes.log.LogRoutes;
 import io.skep.apitypes.registry.RegistryChange;
 import io.skep.apitypes.registry.RegistryRoutes;
+import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.apitypes.status.AcknowledgementRemoval;
 import io.skep.apitypes.status.AcknowledgementRequest;
@@ -121,14 +122,15 @@ public final class AuditLog {
     }
 
     /**
-     * Returns whether a route is audited: it changes state, searches logs, or accesses a container's processes or
-     * files.
+     * Returns whether a route is audited: it changes state, searches logs, reads a stack's stored files, or accesses a
+     * container's processes or files.
      */
     static boolean isAudited(String route) {
         boolean reads = route.startsWith("GET ") || route.startsWith("HEAD ");
         return !READ_ONLY_ROUTES.contains(route)
                 && (!reads
                         || route.equals(LogRoutes.SEARCH.name())
+                        || route.equals(DeploymentRoutes.SOURCE.name())
                         || RoutePermissions.required(route) == RoutePermissions.Permission.EXEC);
     }
 
@@ -154,13 +156,14 @@ public final class AuditLog {
         }
     }
 
-    /** Returns the file and the backup that a request about a volume's files names, as options. */
+    /** Returns the file and the version that a request about a volume's or stack's files names, as options. */
     static String describeFile(String route, String uri) {
         StringBuilder text = new StringBuilder();
-        if (route.contains(" " + VolumeFileRoutes.LIST.pattern())) {
+        if (route.contains(" " + VolumeFileRoutes.LIST.pattern()) || route.equals(DeploymentRoutes.SOURCE.name())) {
             try {
                 new QueryStringDecoder(uri).parameters().forEach((name, values) -> {
-                    if (name.matches("path|at|cluster") && !values.getFirst().isEmpty()) {
+                    if (name.matches("path|at|cluster|deployment")
+                            && !values.getFirst().isEmpty()) {
                         text.append(" --" + name + " " + bounded(values.getFirst(), RULE_LENGTH_MAX));
                     }
                 });

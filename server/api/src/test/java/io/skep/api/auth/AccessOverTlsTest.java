@@ -747,6 +747,19 @@ class AccessOverTlsTest {
     }
 
     @Test
+    void theAuditLogHasReadsOfStoredFiles() throws Exception {
+        assertThat(request("otto", "GET /skep/stacks/shop/source?deployment=3&", "")
+                        .status())
+                .isEqualTo(200);
+        assertThat(request("vera", "GET /skep/stacks/shop/source", "").status()).isEqualTo(403);
+
+        assertThat(request("root", "GET /skep/access/log?user=otto&tail=1&", "").body())
+                .contains("GET /skep/stacks/{name}/source", "\"shop --deployment 3\"");
+        assertThat(request("root", "GET /skep/access/log?user=vera&tail=1&", "").body())
+                .contains("GET /skep/stacks/{name}/source", "\"status\":403");
+    }
+
+    @Test
     void notEvenAnAdministratorReachesTheOwnersFiles() throws Exception {
         for (String method : List.of("GET", "POST")) {
             assertThat(request("root", method + " /skep/owner-files", "").body())

@@ -1,5 +1,6 @@
 package io.skep.compose.deploy;
 
+import com.google.protobuf.ByteString;
 import io.skep.apitypes.stack.SourceUpdate;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.apitypes.stack.StackFiles;
@@ -15,7 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which files a deployment stores, and names the edits that it would undo. */
@@ -47,6 +50,7 @@ record SourcePlanner(StackModel stack, StackPlan plan, Diagnostics diagnostics) 
             // The other services still run as they were edited.
             return null;
         }
+        warnIfTextReplaced(stored, files);
         boolean changed =
                 !files.equals(stored.project()) || !stored.edits().isEmpty() || (!partial && !direct.isEmpty());
         if (changed && files.files().isEmpty()) {
@@ -81,6 +85,31 @@ record SourcePlanner(StackModel stack, StackPlan plan, Diagnostics diagnostics) 
                     "deploying these files undoes the dashboard edit" + by(edit.author(), edit.time()) + ": "
                             + String.join("; ", undone) + ". To get the edited files, run: skep stack fetch "
                             + stack.name() + " --deployment " + deployment);
+        }
+    }
+
+    /** An edit that changed no service, such as a comment, shows only in the text of the files. */
+    private void warnIfTextReplaced(StoredSource stored, StackFiles files) {
+        Set<ByteString> contents =
+                files.files().stream().map(StackFiles.File::content).collect(Collectors.toSet());
+        String replaced = Stream.ofNullable(stored.project())
+                .flatMap(project -> project.files().stream())
+                .filter(file -> !contents.contains(file.content()))
+                .map(StackFiles.File::path)
+                .collect(Collectors.joining(", "));
+        // Files that change no service get no deployment of their own, and overwrite those of the current one.
+        String advice = plan.changesServices()
+                ? "To get the edited files, run: skep stack fetch " + stack.name() + " --deployment "
+                        + stored.deployment()
+                : "The edited files are not kept; to save them before a deploy, run: skep stack fetch " + stack.name();
+        for (StoredSource.Edit edit : stored.edits()) {
+            if (edit.changes().isEmpty() && !replaced.isEmpty()) {
+                diagnostics.warning(
+                        stack.origin(),
+                        "unless these files have it too, deploying them undoes the dashboard edit"
+                                + by(edit.author(), edit.time()) + ", which changed no service; they differ in "
+                                + replaced + ". " + advice);
+            }
         }
     }
 

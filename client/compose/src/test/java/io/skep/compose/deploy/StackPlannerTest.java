@@ -4,6 +4,8 @@ import static io.skep.compose.file.TestJson.assertJson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.common.JsonView;
 import io.skep.compose.deploy.DeployOptions.Resolve;
 import io.skep.compose.file.ComposeException;
@@ -15,6 +17,7 @@ import io.skep.compose.spec.StackConverter;
 import io.skep.compose.spec.StackModel;
 import io.skep.yaml.YamlException;
 import java.io.IOException;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -223,6 +226,35 @@ class StackPlannerTest {
 
         assertThat(new JsonView(plan.services().getFirst().spec()).text("Labels", "io.skep.backup.mounts"))
                 .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            original | true | To get the edited files, run: skep stack fetch app --deployment 4
+            original | false | The edited files are not kept; to save them before a deploy, run: skep stack fetch app
+            edited | true | ''
+            """)
+    void namesAnEditThatChangedNoService(String text, boolean changesServices, String advice) throws Exception {
+        daemon.respond("/skep/stacks/app/source", """
+                {Deployment: 4, Project: {Files: [{Path: compose.yaml, Content: %s}]},
+                 Edits: [{Author: anna, Time: "2027-01-04T03:12:00Z"}]}
+                """.formatted(Base64.getEncoder()
+                .encodeToString(ByteString.copyFromUtf8("edited").toByteArray())));
+        StackFiles.File file =
+                new StackFiles.File("compose.yaml", StackFiles.Kind.COMPOSE, 0, ByteString.copyFromUtf8(text));
+        StackModel stack = StackConverter.convert(TestProjects.load(WEB, diagnostics), RelativeBinds.SHIP, diagnostics)
+                .withSource(new StackFiles(
+                        StackFiles.Origin.NONE, List.of(file), List.of(), List.of(), List.of(), List.of(), List.of()));
+        StackPlan plan = changesServices ? plan(WEB) : plan(WEB).withServices(List.of());
+        Diagnostics warnings = new Diagnostics();
+
+        try (StackApi api = new StackApi(daemon)) {
+            assertThat(new SourcePlanner(stack, plan, warnings).plan(api)).isNotNull();
+        }
+
+        String warning = "unless these files have it too, deploying them undoes the dashboard edit by anna of"
+                + " 2027-01-04 03:12 UTC, which changed no service; they differ in compose.yaml. " + advice;
+        assertThat(warnings.all()).map(Diagnostic::message).isEqualTo(advice.isEmpty() ? List.of() : List.of(warning));
     }
 
     private void deployed(String mode, String taskTemplate, String updateState) throws YamlException {

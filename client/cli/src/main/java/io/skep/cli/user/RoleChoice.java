@@ -4,6 +4,7 @@ import io.skep.apitypes.access.RoleGrant;
 import io.skep.apitypes.user.UserSummary;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -88,6 +89,17 @@ record RoleChoice(List<RoleGrant> roles, String warning) {
         return roles.size() == 1
                 && roles.getFirst().labels().isEmpty()
                 && roles.getFirst().nodes().isEmpty();
+    }
+
+    /** Returns a warning if a new role drops a limit of the user's. An admin has no scope, and a guest no access. */
+    static Optional<String> widening(UserSummary user, RoleGrant next) {
+        boolean widens = Set.of(VIEWER, "operator").contains(next.role())
+                && scope(next).isEmpty()
+                && user.roles().stream().anyMatch(role -> !scope(role).isEmpty());
+        return widens
+                ? Optional.of(user.name() + " is " + describe(user.roles()) + ", and would become " + next.role()
+                        + " of the whole cluster; to limit the role, use --stack")
+                : Optional.empty();
     }
 
     private static boolean exceedsViewer(RoleGrant role) {

@@ -7,10 +7,13 @@ import io.skep.apitypes.user.UserRole;
 import io.skep.apitypes.user.UserRoutes;
 import io.skep.apitypes.user.UserSummary;
 import io.skep.cli.command.CommandContext;
+import io.skep.cli.command.WideningOption;
+import io.skep.cli.command.WideningPrompt;
 import io.skep.cli.engine.DaemonClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -48,6 +51,9 @@ final class UserRoleCommand implements Callable<Integer> {
             description = "Further permission, as in skep access grant (repeatable)")
     private List<String> allowed = new ArrayList<>();
 
+    @Mixin
+    private WideningOption yes = new WideningOption();
+
     UserRoleCommand(CommandContext terminal) {
         this.terminal = terminal;
     }
@@ -57,9 +63,13 @@ final class UserRoleCommand implements Callable<Integer> {
         UserAddCommand.checkUserName(user);
         UserDirectory users = UserDirectory.read(daemon);
         users.requireSupport("skep user role");
+        RoleGrant granted = new RoleGrant(user, role, stacks, List.of(), List.of(), allowed);
+        Optional<String> widening = users.find(user).flatMap(known -> RoleChoice.widening(known, granted));
+        if (widening.isPresent() && !new WideningPrompt(terminal, yes.isConfirmed()).accepts(List.of(widening.get()))) {
+            throw new IOException("not confirmed, and the role stays as it is");
+        }
         daemon.api().call(UserRoutes.SET_ROLE.at(user).withBody(new UserRole(role, stacks, allowed)));
         daemon.awaitApplied("access");
-        RoleGrant granted = new RoleGrant(user, role, stacks, List.of(), List.of(), allowed);
         terminal.out().println(user + " is now " + RoleChoice.describe(List.of(granted)) + ".");
         if (users.find(user).filter(UserRoleCommand::usesCertificates).isPresent()
                 && !daemon.api().call(AccessRoutes.LIST.at()).enabled()) {

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param current the number of the deployment whose specs the stack has
  * @param canReturnToStart whether a rollback can return to number 0, the stack before its first recorded deployment
+ * @param beforeLastEdit if the last change is an edit that can be undone, the {@code To} of the rollback that undoes it
  * @param deployments newest first
  * @param copies newest first
  * @param warnings the nodes that could not be asked
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record DeploymentHistory(
         long current,
         boolean canReturnToStart,
+        @Nullable Long beforeLastEdit,
         List<StackDeployment> deployments,
         List<KeptData> copies,
         List<String> warnings) {

@@ -40,7 +40,7 @@ final class HistoryReaper implements Loop {
     private static final long SPECS_BYTES_MAX = 16 << 20;
     private static final Duration REMOVED_STACK_RETENTION = Duration.ofDays(90);
 
-    /** Lets a node report that its disk has room again, before another copy gives way. */
+    /** Lets a node report that its disk has free space again, before another copy gives way. */
     private static final Duration RELIEF_PERIOD = Duration.ofSeconds(30);
 
     private static final List<Predicate<StackUpdate>> GROUPS = List.of(
@@ -96,10 +96,13 @@ final class HistoryReaper implements Loop {
             expiryAt = null;
             transaction.state().stackUpdates().values().forEach(update -> toCheck.add(update.getStack()));
         }
-        while (!toCheck.isEmpty() && !transaction.isFull()) {
-            String stack = toCheck.removeFirst();
-            reap(transaction, now, stack);
-            StackSources.reap(transaction, stack);
+        if (!toCheck.isEmpty()) {
+            StackIndex index = new StackIndex(transaction.state(), toCheck);
+            while (!toCheck.isEmpty() && !transaction.isFull()) {
+                String stack = toCheck.removeFirst();
+                reap(transaction, now, index, stack);
+                StackSources.reap(transaction, index, stack);
+            }
         }
         if (!fullNodes.isEmpty() && !reliefAt.isAfter(now)) {
             reliefAt = now.plus(RELIEF_PERIOD);
@@ -107,9 +110,9 @@ final class HistoryReaper implements Loop {
         }
     }
 
-    private void reap(Transaction transaction, Instant now, String stack) {
+    private void reap(Transaction transaction, Instant now, StackIndex index, String stack) {
         ClusterState state = transaction.state();
-        StackHistory history = new StackHistory(state, stack);
+        StackHistory history = index.history(state, stack);
         if (history.entries().isEmpty()) {
             return;
         }
@@ -119,15 +122,14 @@ final class HistoryReaper implements Loop {
                 now,
                 newest(history, update -> !KeptCopies.failedData(state, update).isEmpty()),
                 FAILED_COPIES_MAX);
-        boolean removed = !StackUpdates.isActive(state, stack)
-                && StackUpdates.services(state, stack).isEmpty();
+        boolean removed = !StackUpdates.isActive(state, stack) && !index.hasServices(stack);
         if (removed && history.entries().stream().allMatch(StackUpdates::isDirect)) {
             // As in Docker, short-lived stacks of other clients leave nothing behind.
             history.entries().forEach(update -> transaction.remove(Kind.STACK_UPDATE, update.getId()));
             return;
         }
         if (removed) {
-            discardUnusable(transaction, stack);
+            discardUnusable(transaction, index, stack);
         }
         StackUpdate latest = history.latest();
         if (DirectChanges.mayLag(latest)
@@ -135,15 +137,15 @@ final class HistoryReaper implements Loop {
                         || isDue(now, ProtoTimes.instant(latest.getFinishedAt()).plus(DirectChanges.WRITE_PERIOD)))) {
             DirectChanges.complete(transaction, state, latest);
         }
-        trim(transaction, now, new StackHistory(transaction.state(), stack), removed);
+        trim(transaction, now, index.history(transaction.state(), stack), removed);
     }
 
     /**
      * The copy of a volume is deleted with it. That of a host path would stay, although no listing shows it any more.
      */
-    private static void discardUnusable(Transaction transaction, String stack) {
+    private static void discardUnusable(Transaction transaction, StackIndex index, String stack) {
         ClusterState state = transaction.state();
-        for (StackUpdate update : newest(new StackHistory(state, stack), KeptCopies::exists)) {
+        for (StackUpdate update : newest(index.history(state, stack), KeptCopies::exists)) {
             if (!KeptCopies.isRestorable(state, update)
                     && KeptCopies.works(update, Copy.COMPLETE)
                             .flatMap(work -> work.getVolumesList().stream())

@@ -20,8 +20,13 @@ public final class StackHistory {
     private final List<StackUpdate> entries;
 
     public StackHistory(ClusterState state, String stack) {
+        this(stack, StackUpdates.history(state, stack));
+    }
+
+    /** @param entries oldest first */
+    StackHistory(String stack, List<StackUpdate> entries) {
         this.stack = stack;
-        this.entries = StackUpdates.history(state, stack);
+        this.entries = entries;
     }
 
     /** Returns all deployments, oldest first. */
@@ -90,6 +95,13 @@ public final class StackHistory {
     /** Returns the record that holds a copy of the data as a deployment left it. */
     public Optional<StackUpdate> copyOf(long number) {
         return last(update -> KeptCopies.exists(update) && replacedBy(update) == number);
+    }
+
+    /** Returns the number to return to if the last change is an edit, which a rollback without a number looks past. */
+    public Optional<Long> beforeLastEdit() {
+        return Optional.of(latest())
+                .filter(last -> StackUpdates.isEdit(last) && last.getServicesCount() > 0 && last.getPreviousCount() > 0)
+                .map(this::replacedBy);
     }
 
     /** Returns the command that undoes a deployment and all later ones. */

@@ -29,7 +29,7 @@ public final class StackSources {
     private static final int EDITS_MAX = 10;
     private static final int EDIT_BYTES_MAX = 32 << 10;
 
-    /** Leaves room for Base64, the paths and the options. */
+    /** Allows for Base64, the paths and the options. */
     private static final int ENCODED_BYTES_MAX = 2 * StackFiles.BYTES_MAX;
 
     private static final int STACK_BYTES_MAX = 1 << 20;
@@ -131,20 +131,20 @@ public final class StackSources {
         return transaction.put(Kind.STACK_SOURCE, source.build()).getId();
     }
 
-    /** Removes the files that the history no longer needs or has no room for, and all files of a removed stack. */
-    static void reap(Transaction transaction, String stack) {
+    /**
+     * Removes the files that the history no longer needs or that exceed the limit, and all files of a removed stack.
+     */
+    static void reap(Transaction transaction, StackIndex index, String stack) {
         ClusterState state = transaction.state();
         Map<String, Integer> sizes = new TreeMap<>();
-        state.table(Kind.STACK_SOURCE).values().stream()
-                .filter(source -> source.getStack().equals(stack))
-                .forEach(source -> sizes.put(source.getId(), source.getSerializedSize()));
+        index.sources(stack).forEach(source -> sizes.put(source.getId(), source.getSerializedSize()));
         // The end of a deployment causes another check.
         if (sizes.isEmpty() || StackUpdates.isActive(state, stack)) {
             return;
         }
-        if (!StackUpdates.services(state, stack).isEmpty()) {
+        if (index.hasServices(stack)) {
             long bytes = 0;
-            for (String id : needed(state, stack)) {
+            for (String id : needed(state, stack, index.history(state, stack))) {
                 bytes += sizes.getOrDefault(id, 0);
                 if (bytes <= STACK_BYTES_MAX) {
                     sizes.remove(id);
@@ -155,8 +155,7 @@ public final class StackSources {
     }
 
     /** Returns the current files, then those that a rollback can return to, then those of failed deployments. */
-    private static Set<String> needed(ClusterState state, String stack) {
-        StackHistory history = new StackHistory(state, stack);
+    private static Set<String> needed(ClusterState state, String stack, StackHistory history) {
         Set<String> ids = new LinkedHashSet<>();
         ids.add(idOf(state, stack, history, history.current()));
         history.entries().reversed().stream()

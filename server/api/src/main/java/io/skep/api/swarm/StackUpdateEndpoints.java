@@ -112,6 +112,7 @@ public final class StackUpdateEndpoints {
         return new DeploymentHistory(
                 history.current(),
                 history.specsOf(0).isPresent(),
+                history.beforeLastEdit().orElse(null),
                 history.entries().reversed().stream()
                         .map(update -> describe(
                                 state,

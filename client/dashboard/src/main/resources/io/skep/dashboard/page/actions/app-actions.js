@@ -70,13 +70,10 @@ function update(app) {
   });
 }
 
-/**
- * Without a number, a rollback looks past an edit such as that of Update. Returns the number that undoes it, if it is the last change.
- * @param {App} app
- */
+/** @param {App} app */
 async function numberBeforeEdit({ key }) {
-  const { Deployments: [last, ...earlier], CanReturnToStart } = await get(`skep/stacks/${encodeURIComponent(key)}/history`, { quick: true });
-  return last?.Edit && last.Services.length > 0 ? String(earlier.find(({ CanReturn }) => CanReturn)?.Number ?? (CanReturnToStart ? 0 : '')) : '';
+  const { BeforeLastEdit } = await get(`skep/stacks/${encodeURIComponent(key)}/history`, { quick: true });
+  return String(BeforeLastEdit ?? '');
 }
 
 /**

@@ -41,7 +41,7 @@ public final class StackDrift {
     }
 
     private static List<String> changes(SpecFingerprint applied, ServiceSpec spec) {
-        SpecFingerprint current = SpecFingerprints.of(spec);
+        SpecFingerprint current = SpecFingerprints.comparableTo(applied, spec);
         String policy = spec.getAnnotations().getLabelsOrDefault(SkepLabel.UPDATE.key(), "");
         boolean updated = UpdatedImages.keeps(policy, applied.getImage(), applied.getImage(), current.getImage());
         return SpecFingerprints.changes(

@@ -71,6 +71,31 @@ public final class SpecFingerprints {
         return fingerprint.build();
     }
 
+    /** Returns the fingerprint with another value for the label that only repeats the image. */
+    public static SpecFingerprint withImageLabel(ServiceSpec spec, String image) {
+        ServiceSpec.Builder relabeled = spec.toBuilder();
+        relabeled.getAnnotationsBuilder().putLabels(StackUpdates.IMAGE_LABEL, image);
+        return of(relabeled.build());
+    }
+
+    /**
+     * Returns a fingerprint whose labels equal those of a stored one if only the image's label differs. Stored hashes
+     * include that label, so this tries the usual spellings of the stored image.
+     */
+    public static SpecFingerprint comparableTo(SpecFingerprint stored, ServiceSpec spec) {
+        SpecFingerprint actual = of(spec);
+        if (actual.getImage().equals(stored.getImage())) {
+            return actual;
+        }
+        String tagged = stored.getImage().split("@", 2)[0];
+        return Stream.of(tagged, tagged.replaceFirst(":latest$", ""), stored.getImage())
+                .map(image -> withImageLabel(spec, image))
+                .filter(each ->
+                        each.getFieldsOrDefault("annotations", 0) == stored.getFieldsOrDefault("annotations", 0))
+                .findFirst()
+                .orElse(actual);
+    }
+
     private static void addFields(Message message, SpecFingerprint.Builder fingerprint) {
         message.getAllFields().forEach((field, value) -> {
             if (NESTED.contains(field.getName())) {

@@ -18,6 +18,9 @@ public final class StackUpdates {
     /** A deployment fails when the tasks of one slot have failed this often. */
     public static final int CRASHES_MAX = 3;
 
+    /** The label with a service's image as its Compose file names it. */
+    public static final String IMAGE_LABEL = "com.docker.stack.image";
+
     private static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final String SINGLE_SERVICE = "service:";
 

@@ -66,8 +66,9 @@ final class UpdateChanges {
         if (old == null || next == null) {
             return next == null ? "removed" : "added";
         }
-        List<String> changes =
-                SpecFingerprints.changes(SpecFingerprints.of(old.getSpec()), SpecFingerprints.of(next.getSpec()));
+        List<String> changes = SpecFingerprints.changes(
+                SpecFingerprints.withImageLabel(old.getSpec(), ""),
+                SpecFingerprints.withImageLabel(next.getSpec(), ""));
         return changes.isEmpty() ? "redeployed" : String.join(", ", changes);
     }
 }

@@ -164,7 +164,9 @@ public final class Explainer {
                         .anyMatch(task -> TaskExplainer.failed(task)
                                 && task.getSpecVersion().equals(service.getSpecVersion()))) {
             String stack = StackUpdates.stackOf(service);
-            deployments.of(stack).ifPresent(deployment -> findings.add(StackUpdates.title(stack), deployment));
+            deployments
+                    .of(List.of(service))
+                    .ifPresent(deployment -> findings.add(StackUpdates.title(stack), deployment));
         }
     }
 

@@ -42,6 +42,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,12 @@ public final class FindingCauses {
                 .sorted(Comparator.comparing(FindingCauses::isDrained))
                 .toList();
         findings.forEach(this::index);
+    }
+
+    /** Matches the services that lack a task because a node is unavailable. */
+    static Predicate<Service> awaitsNode(ClusterState state, Instant now) {
+        FindingCauses causes = new FindingCauses(state, List.of(), now);
+        return service -> !causes.unavailable.isEmpty() && causes.awaitedNode(service) != null;
     }
 
     /** Returns a problem for each finding, most important first. */

@@ -11,6 +11,7 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.update.KeptCopies;
 import io.skep.control.update.StackHistory;
 import io.skep.control.update.UpdateText;
+import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
@@ -19,34 +20,34 @@ import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Names the deployment that a problem of a stack follows within a day, and the commands that undo it. */
+/** Names the deployment that may have caused a problem of a service, and the commands that undo it. */
 public final class RecentDeployments {
-    private static final Duration SUSPECTED_FOR = Duration.ofDays(1);
-
     private final ClusterState state;
     private final ClusterState visible;
     private final Instant now;
-    private final Map<String, Optional<Finding>> byStack = new HashMap<>();
+    private final Predicate<Service> awaitsNode;
+    private final Map<String, StackHistory> histories = new HashMap<>();
 
     /** @param visible the caller's view, which decides whether a deployment is named */
     public RecentDeployments(ClusterState state, ClusterState visible, Instant now) {
         this.state = state;
         this.visible = visible;
         this.now = now;
+        this.awaitsNode = FindingCauses.awaitsNode(state, now);
     }
 
-    /** Returns a finding with its stack's recent deployment. A notice reports no fault, and stays as it is. */
+    /** Returns a finding with the deployment that may have caused it. A notice reports no fault, and stays as it is. */
     public Finding addTo(Finding finding) {
-        // The findings of this category are about a deployment already.
-        Optional<Finding> recent = finding.severity() == Severity.NOTICE || finding.category() == Category.STACK
-                ? Optional.empty()
-                : of(stackOf(finding.subject()));
+        Optional<Finding> recent = finding.severity() == Severity.NOTICE ? Optional.empty() : of(services(finding));
         // The detail comes first, because a notification cuts long details.
         return recent.map(deployment -> finding.withDetails(
                                 Stream.concat(Stream.of(deployment.message()), finding.details().stream())
@@ -56,33 +57,44 @@ public final class RecentDeployments {
                 .orElse(finding);
     }
 
-    private String stackOf(Finding.Subject subject) {
-        Service service = subject.type().equals("service") ? state.services().get(subject.id()) : null;
-        VolumeRecord volume = subject.type().equals("volume") ? state.volumes().get(subject.id()) : null;
-        if (service != null) {
-            return StackUpdates.stackOf(service);
+    /** Returns the services whose specs can cause a finding. None explains a lost standby or registry, for example. */
+    private List<Service> services(Finding finding) {
+        String id = finding.subject().id();
+        if (finding.code() == FindingCode.BACKUP_SUSPECT) {
+            VolumeRecord volume = state.volumes().get(id);
+            return volume == null
+                    ? List.of()
+                    : StackUpdates.services(state, volume.getStack()).stream()
+                            .filter(service -> VolumeRecords.mounts(state, service).stream()
+                                    .anyMatch(mount -> mount.name().equals(id)))
+                            .toList();
         }
-        return volume != null ? volume.getStack() : subject.type().equals("stack") ? subject.name() : "";
+        boolean followsFromSpec = finding.category() == Category.SERVICE
+                || finding.category() == Category.PROXY
+                || finding.code() == FindingCode.UPDATE_PAUSED
+                || finding.code() == FindingCode.MOUNT_BYPASSED;
+        return followsFromSpec ? Stream.ofNullable(state.services().get(id)).toList() : List.of();
     }
 
-    Optional<Finding> of(String stack) {
-        return stack.isEmpty() || state.stackUpdates().size() == 0
-                ? Optional.empty()
-                : byStack.computeIfAbsent(stack, this::find);
-    }
-
-    private Optional<Finding> find(String stack) {
-        StackHistory history = new StackHistory(state, stack);
-        List<StackUpdate> recent = history.entries().stream()
-                .filter(update -> !StackUpdates.isEdit(update) && !(StackUpdates.isDirect(update) && update.getFirst()))
-                .filter(update -> (update.getAppliedCount() > 0 || StackHistory.tookEffect(update))
-                        && visible.stackUpdates().get(update.getId()) != null
-                        && (!update.hasFinishedAt() || isRecent(update)))
-                .toList();
-        if (recent.isEmpty()) {
+    /** Returns the latest suspect among the changes to these services of one stack. */
+    Optional<Finding> of(List<Service> services) {
+        if (services.isEmpty() || state.stackUpdates().size() == 0) {
             return Optional.empty();
         }
-        StackUpdate last = recent.getLast();
+        StackHistory history = histories.computeIfAbsent(
+                StackUpdates.stackOf(services.getFirst()), stack -> new StackHistory(state, stack));
+        return services.stream()
+                .filter(awaitsNode.negate())
+                .map(service -> new SuspectChanges(state, service, now).in(history))
+                .filter(suspects -> !suspects.isEmpty()
+                        && suspects.stream()
+                                .allMatch(each -> visible.stackUpdates().get(each.getId()) != null))
+                .max(Comparator.comparingLong(suspects -> suspects.getFirst().getNumber()))
+                .flatMap(suspects -> finding(history, suspects));
+    }
+
+    private Optional<Finding> finding(StackHistory history, List<StackUpdate> suspects) {
+        StackUpdate last = suspects.getFirst();
         if (!last.hasFinishedAt()) {
             // A safe update has its own finding, and one that is turning back needs no advice.
             if (!last.getRequest().getPlain() || last.getPhase() != Phase.STARTING) {
@@ -93,27 +105,10 @@ public final class RecentDeployments {
                     : List.of(new Hint("undo deployment " + last.getNumber(), UpdateText.rollbackCommand(last)));
             return Optional.of(Finding.of(FindingCode.DEPLOYMENT_IN_PROGRESS, name(last) + " is in progress", cancel));
         }
-        Optional<StackUpdate> current =
-                recent.reversed().stream().filter(StackHistory::tookEffect).findFirst();
-        String text = Stream.concat(Stream.of(last), current.stream())
-                .distinct()
-                .map(this::describe)
-                .reduce((later, earlier) -> later + "; " + earlier)
-                .orElseThrow();
         return Optional.of(Finding.of(
                 FindingCode.DEPLOYMENT_RECENT,
-                text,
-                current.map(update -> undo(history, update)).orElse(List.of())));
-    }
-
-    /** A stack that was removed and created again owes nothing to its earlier deployments. */
-    private boolean isRecent(StackUpdate update) {
-        Instant finished = ProtoTimes.instant(update.getFinishedAt());
-        return finished.plus(SUSPECTED_FOR).isAfter(now)
-                && StackUpdates.services(state, update.getStack()).stream()
-                        .anyMatch(
-                                service -> !ProtoTimes.instant(service.getMeta().getCreatedAt())
-                                        .isAfter(finished));
+                suspects.stream().map(this::describe).collect(Collectors.joining("; ")),
+                StackHistory.tookEffect(suspects.getLast()) ? undo(history, suspects.getLast()) : List.of()));
     }
 
     private static String name(StackUpdate update) {
@@ -138,13 +133,14 @@ public final class RecentDeployments {
 
     private List<Hint> undo(StackHistory history, StackUpdate update) {
         List<Hint> hints = new ArrayList<>();
-        String advice = "if deployment " + update.getNumber() + " is the cause, undo it";
+        String advice = "if deployment " + update.getNumber() + " is the cause, undo it"
+                + (update.getNumber() == history.current() ? "" : " and all later ones");
         if (update.getPreviousCount() > 0) {
             hints.add(new Hint(advice, history.undoCommand(update, false)));
         }
         if (KeptCopies.isRestorable(state, update)) {
             hints.add(new Hint(
-                    "or also return to the copy " + KeptCopies.name(update) + ", which sets aside all writes since",
+                    "or also return to the copy " + KeptCopies.name(update) + ", which keeps later writes only as old data",
                     history.undoCommand(update, true)));
         }
         return hints;

@@ -9,9 +9,11 @@ import io.skep.store.FeatureLevel;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -50,6 +52,20 @@ final class BrokenVersions {
                         // One exit may belong to a migration.
                         .anyMatch(service -> recentFailures(state, now, service)
                                 > (health.isUp(service) && !service.getStopped() ? 1 : 0));
+    }
+
+    /** Returns whether a service's tasks crash or cannot start. One that is only starting does not count. */
+    static boolean isFailing(ClusterState state, Instant now, Service service) {
+        List<Task> tasks = state.tasksOfService(service.getId()).stream()
+                .filter(task -> !TaskFreshness.isDirty(state, service, task))
+                .toList();
+        return tasks.stream()
+                        .anyMatch(task ->
+                                TaskStates.isServing(task) || task.getStatus().getState() == TaskState.COMPLETE)
+                ? recentFailures(state, now, service) > 1
+                : tasks.stream()
+                        .anyMatch(task -> TaskStates.terminatedOnItsOwn(task)
+                                || !task.getStatus().getErr().isEmpty());
     }
 
     private static long recentFailures(ClusterState state, Instant now, Service service) {

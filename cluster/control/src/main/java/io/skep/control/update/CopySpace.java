@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Makes room on one node's disk, a copy at a time: first the data of failed versions, then the oldest copy of any
+ * Frees space on one node's disk, a copy at a time: first the data of failed versions, then the oldest copy of any
  * stack. The leader decides, so that it works with older nodes, and no record offers a copy that is gone.
  */
 final class CopySpace {
@@ -33,7 +33,7 @@ final class CopySpace {
     }
 
     /**
-     * Makes room for an update whose nodes are short of space, and lets them try again.
+     * Frees space for an update whose nodes lack it, and lets them try again.
      *
      * @return whether the update has to wait for that; if not, any error of its nodes stands
      */
@@ -122,7 +122,7 @@ final class CopySpace {
                                 + (own ? "" : " of " + StackUpdates.title(oldest.getStack()))
                         : "the oldest copy, " + KeptCopies.name(oldest)
                                 + (bytes(oldest) < 0 ? "," : " (" + ByteSizes.format(bytes(oldest)) + "),");
-        update.addNotes("to make room on " + node() + ", " + what + " is no longer kept");
+        update.addNotes("to free space on " + node() + ", " + what + " is no longer kept");
         KeptCopies.discard(
                 transaction,
                 oldest,
@@ -134,7 +134,7 @@ final class CopySpace {
         StackHistory history = new StackHistory(state, update.getStack());
         if (history.last(each -> !each.getKeptSuffix().isEmpty() || KeptCopies.exists(each))
                 .isPresent()) {
-            update.addNotes("the copies that may give way do not make enough room on " + node() + "; \""
+            update.addNotes("the copies that may give way do not free enough space on " + node() + "; \""
                     + history.command() + "\" lists what is kept");
         }
     }

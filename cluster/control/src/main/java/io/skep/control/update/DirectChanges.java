@@ -42,8 +42,6 @@ public final class DirectChanges {
 
     static final Duration WRITE_PERIOD = Duration.ofSeconds(1);
 
-    private static final String IMAGE_LABEL = "com.docker.stack.image";
-
     private final IdSource ids;
 
     public DirectChanges(IdSource ids) {
@@ -61,7 +59,8 @@ public final class DirectChanges {
         if (id == null) {
             return;
         }
-        ServiceSpec old = spec(before.services().get(id));
+        Service earlier = before.services().get(id);
+        ServiceSpec old = spec(earlier);
         ServiceSpec next = spec(transaction.state().services().get(id));
         // A new label moves a service from one stack to another.
         for (String stack : new TreeSet<>(List.of(stack(old), stack(next)))) {
@@ -72,6 +71,9 @@ public final class DirectChanges {
                         .addServices((next.hasAnnotations() ? next : old)
                                 .getAnnotations()
                                 .getName());
+                if (earlier != null && BrokenVersions.isFailing(before, now, earlier)) {
+                    change.addUnhealthyBefore(change.getServices(0));
+                }
                 record(transaction, now, before, command.hasCaller() ? change.setCaller(command.getCaller()) : change);
             }
         }
@@ -91,7 +93,7 @@ public final class DirectChanges {
     /** Every client that deploys Compose files sets the first label. Those that submit deployments set the second. */
     private static Direct kind(ServiceSpec spec) {
         Annotations service = spec.getAnnotations();
-        return service.containsLabels(IMAGE_LABEL) && !service.containsLabels(SkepLabel.COMPOSE.key())
+        return service.containsLabels(StackUpdates.IMAGE_LABEL) && !service.containsLabels(SkepLabel.COMPOSE.key())
                 ? Direct.DEPLOYMENT
                 : Direct.EDIT;
     }
@@ -106,7 +108,10 @@ public final class DirectChanges {
                         Kind.STACK_UPDATE,
                         summarized(
                                 transaction.state(),
-                                last.toBuilder().setDirect(kind).setFinishedAt(ProtoTimes.timestamp(now))));
+                                last.toBuilder()
+                                        .addAllUnhealthyBefore(change.getUnhealthyBeforeList())
+                                        .setDirect(kind)
+                                        .setFinishedAt(ProtoTimes.timestamp(now))));
             }
             return;
         }

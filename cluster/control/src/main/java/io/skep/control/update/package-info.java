@@ -11,7 +11,7 @@
  *   <li>{@link PlainPreparation}, {@link LiveCopyPlan}, {@link LateVerdicts}: the pulls and the copy before a plain
  *       deployment; the verdict on services that start later.
  *   <li>{@link StackHistory}, {@link RollbackTarget}, {@link KeptCopies}, {@link CopySpace}, {@link HistoryReaper}: the
- *       history: what a rollback returns to, kept copies, making room, expiry.
+ *       history: what a rollback returns to, kept copies, freeing disk space, expiry.
  *   <li>{@link ServiceVerdict}, {@link ImageVolumeKeeper}, {@link RestoreScope}: the verdict, with
  *       {@code ExpectedPorts} and {@code DependencyStartup}; the volumes of an image; what a restore leaves out.
  *   <li>{@link UpdateDowntime}, {@link UpdateFailover}: the steps in which the stack is down, for the supervisor; an

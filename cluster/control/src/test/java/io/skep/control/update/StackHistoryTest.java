@@ -3,12 +3,18 @@ package io.skep.control.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.NodeCondition;
 import io.skep.common.SpaceShortage;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.explain.RecentDeployments;
+import io.skep.control.follow.StackDrift;
+import io.skep.control.model.SpecFingerprints;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
@@ -17,9 +23,11 @@ import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.Command;
 import io.skep.wire.CreateSecretRequest;
 import io.skep.wire.FileTarget;
+import io.skep.wire.FollowedStack;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.RemoveSecretRequest;
 import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.ReportSessions;
@@ -30,6 +38,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackSource;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.TaskState;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeReport;
@@ -165,7 +174,7 @@ final class StackHistoryTest {
         finish(safe(db("a", "app:4")), Phase.SUCCEEDED);
 
         assertThat(UpdateText.details(cluster.state(), last()))
-                .contains("to make room on node host-a, the oldest copy, shop.before-2 (30 MiB), is no longer kept");
+                .contains("to free space on node host-a, the oldest copy, shop.before-2 (30 MiB), is no longer kept");
         assertThat(a.checkpoints).containsOnlyKeys(entry(3).getId(), entry(4).getId());
         assertThat(b.checkpoints).containsOnlyKeys(entry(3).getId(), entry(4).getId());
         assertThat(cluster.rejection(rollBack(1, true))).contains("gave way to deployment 4 on node host-a");
@@ -180,7 +189,7 @@ final class StackHistoryTest {
         a.percent = 49;
         finish(safe(db("a", "app:3")), Phase.ABORTED);
         assertThat(last().getError()).startsWith("node host-a: not enough free space");
-        assertThat(last().getNotesList()).singleElement().asString().contains("enough room on node host-a");
+        assertThat(last().getNotesList()).singleElement().asString().contains("enough space on node host-a");
         assertThat(b.checkpoints).containsOnlyKeys(entry(2).getId());
 
         a.percent = 1;
@@ -195,7 +204,7 @@ final class StackHistoryTest {
         finish(safe(db("a", BROKEN)), Phase.ROLLED_BACK);
         finish(safe(db("a", "app:3")), Phase.SUCCEEDED);
         assertThat(last().getNotesList())
-                .containsExactly("to make room on node host-a, the data of failed deployment 3 is no longer kept");
+                .containsExactly("to free space on node host-a, the data of failed deployment 3 is no longer kept");
         assertThat(a.setAside).isEmpty();
         assertThat(a.checkpoints).containsOnlyKeys(entry(2).getId(), entry(4).getId());
     }
@@ -570,6 +579,135 @@ final class StackHistoryTest {
                 .putLabels(
                         "com.docker.stack.image", spec.getTask().getContainer().getImage());
         return spec;
+    }
+
+    @Test
+    void aFindingBlamesTheEditThatBrokeItsService() {
+        finish(plain(stateless("web", "app:1")), Phase.SUCCEEDED);
+        editAndWait(stateless("web", BROKEN));
+        assertThat(blame("web"))
+                .containsExactly("if deployment 3 is the cause, undo it: skep stack rollback shop --to 2");
+
+        finish(plain(stateless("other", "app:1")), Phase.SUCCEEDED);
+        ServiceSpec.Builder attempt = stateless("web", BROKEN);
+        attempt.getTaskBuilder().getContainerBuilder().addEnv("DEBUG=1");
+        editAndWait(attempt);
+        assertThat(blame("web"))
+                .containsExactly(
+                        "if deployment 3 is the cause, undo it and all later ones: skep stack rollback shop --to 2");
+
+        finish(rollBack(2, false), Phase.SUCCEEDED);
+        assertThat(images()).containsExactly("app:1", "app:1", "app:1");
+    }
+
+    @Test
+    void aCrashIsNotBlamedOnOtherServicesLabelsOrRestarts() {
+        finish(plain(stateless("web", "app:2")), Phase.SUCCEEDED);
+        ServiceSpec.Builder spec = db("a", "app:1");
+        spec.getAnnotationsBuilder().putLabels("team", "a");
+        editAndWait(spec);
+        spec.getTaskBuilder().setForceUpdate(1);
+        editAndWait(spec);
+        cluster.failingImages.add("app:1");
+        cluster.report(cluster.running(subject("a").id()).getFirst().getId(), TaskState.FAILED);
+
+        assertNotBlamed(FindingCode.SERVICE_DOWN, subject("a"));
+    }
+
+    @Test
+    void aDeploymentIsBlamedOnlyForWhatItsSpecsCanCause() {
+        finish(safe(db("a", "app:2")), Phase.SUCCEEDED);
+        Finding.Subject volume = new Finding.Subject("volume", "shop_a", "shop_a");
+        assertThat(blamed(FindingCode.BACKUP_SUSPECT, volume).hints())
+                .map(Hint::command)
+                .containsExactly("skep stack rollback shop --to 1", "skep stack rollback shop --to 1 --data");
+        assertNotBlamed(FindingCode.BACKUP_SUSPECT, new Finding.Subject("volume", "shop_b", "shop_b"));
+        assertNotBlamed(FindingCode.REPLICATION_OUT_OF_SYNC, volume);
+        assertNotBlamed(FindingCode.GIT_UNREACHABLE, Finding.Subject.stack("shop"));
+
+        assertThat(blame("a")).isNotEmpty();
+        cluster.setNodeState("a", NodeStatus.State.DOWN);
+        assertNotBlamed(FindingCode.SERVICE_DOWN, subject("a"));
+    }
+
+    private void editAndWait(ServiceSpec.Builder spec) {
+        edit(spec);
+        pass(20);
+    }
+
+    private Finding.Subject subject(String service) {
+        String name = "shop_" + service;
+        return new Finding.Subject(
+                "service",
+                Objects.requireNonNull(cluster.state().services().byName(name)).getId(),
+                name);
+    }
+
+    private List<String> blame(String service) {
+        return blamed(FindingCode.SERVICE_DOWN, subject(service)).hints().stream()
+                .map(hint -> hint.text() + ": " + hint.command())
+                .toList();
+    }
+
+    private void assertNotBlamed(FindingCode code, Finding.Subject subject) {
+        assertThat(blamed(code, subject).details()).isEmpty();
+        assertThat(blamed(code, subject).hints()).isEmpty();
+    }
+
+    private Finding blamed(FindingCode code, Finding.Subject subject) {
+        return new RecentDeployments(cluster.state(), cluster.state(), cluster.world.now())
+                .addTo(new Finding(code, Finding.Severity.WARNING, subject, "a problem", List.of(), List.of()));
+    }
+
+    @Test
+    void theLabelThatRepeatsTheImageIsNoChangeOfItsOwn() {
+        ServiceSpec.Builder first = fromDocker(stateless("web", "app:1"));
+        ServiceSpec.Builder next = fromDocker(stateless("web", "app:2"));
+        finish(plain(first), Phase.SUCCEEDED);
+        FollowedStack followed = FollowedStack.newBuilder()
+                .setId("shop")
+                .setAppliedCommit("1a2b3c4")
+                .putAppliedServices(
+                        "shop_web",
+                        SpecFingerprints.of(cluster.service(subject("web").id()).getSpec()))
+                .build();
+
+        finish(plain(next), Phase.SUCCEEDED);
+        assertThat(last().getChangesList()).containsExactly("web: image app:1 -> app:2");
+        assertThat(StackDrift.of(cluster.state(), followed)).contains("service shop_web: image app:1 -> app:2");
+
+        next.getAnnotationsBuilder().putLabels("team", "a");
+        finish(plain(next), Phase.SUCCEEDED);
+        assertThat(last().getChangesList()).containsExactly("web: labels changed");
+        assertThat(StackDrift.of(cluster.state(), followed))
+                .contains("service shop_web: image app:1 -> app:2, labels changed");
+    }
+
+    @Test
+    void theHistoryNamesTheNumberThatUndoesItsLastEdit() {
+        finish(safe(db("a", BROKEN)), Phase.ROLLED_BACK);
+        editAndWait(db("a", "app:2"));
+        assertThat(new StackHistory(cluster.state(), "shop").beforeLastEdit()).contains(1L);
+
+        finish(rollBack(1, false), Phase.SUCCEEDED);
+        assertThat(new StackHistory(cluster.state(), "shop").beforeLastEdit()).isEmpty();
+    }
+
+    @Test
+    void onePassReapsEachStackByItsOwnHistory() {
+        finish(withFiles(plain(stateless("web", "app:1")), "one"), Phase.SUCCEEDED);
+        cluster.change(transaction -> List.of("blog", "shop", "wiki")
+                .forEach(stack -> transaction.put(
+                        Kind.STACK_SOURCE,
+                        StackSource.newBuilder()
+                                .setId(stack + "/9")
+                                .setStack(stack)
+                                .build())));
+        pass(1);
+
+        assertThat(cluster.state().table(Kind.STACK_SOURCE).values())
+                .map(StackSource::getId)
+                .containsExactly("shop/2");
     }
 
     @Test

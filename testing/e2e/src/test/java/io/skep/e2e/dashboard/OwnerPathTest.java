@@ -376,7 +376,7 @@ class OwnerPathTest {
         owner.run(RECORD);
     }
 
-    /** Loads the page anew, also if only the fragment differs. */
+    /** Reloads the page, even if only the fragment differs. */
     private void open(Browser user, String url) {
         user.open("about:blank");
         user.emulate(screen.width(), screen.height(), "light");

@@ -178,7 +178,7 @@ final class UndoLog {
         }
     }
 
-    /** Deletes all records, because the volume starts anew. */
+    /** Deletes all records, because the volume starts from scratch. */
     void clear() throws IOException {
         for (Path version : versions()) {
             AtomicFiles.deleteTree(version);

@@ -52,9 +52,12 @@ class RoleChoiceTest {
             operator         | viewer         | false
             """)
     void aRoleThatDropsItsLimitWarns(String has, String gets, boolean warns) {
-        String warning = "ben is " + has + ", and would become " + gets + " of the whole cluster; to limit the role, use --stack";
+        String warning = "ben is " + has + ", and would become " + gets
+                + " of the whole cluster; to limit the role, use --stack";
 
-        assertThat(RoleChoice.widening(user(List.of(role(has)), List.of()), role(gets)).orElse("")).isEqualTo(warns ? warning : "");
+        assertThat(RoleChoice.widening(user(List.of(role(has)), List.of()), role(gets))
+                        .orElse(""))
+                .isEqualTo(warns ? warning : "");
     }
 
     @Test

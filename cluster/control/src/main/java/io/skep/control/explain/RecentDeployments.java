@@ -140,7 +140,8 @@ public final class RecentDeployments {
         }
         if (KeptCopies.isRestorable(state, update)) {
             hints.add(new Hint(
-                    "or also return to the copy " + KeptCopies.name(update) + ", which keeps later writes only as old data",
+                    "or also return to the copy " + KeptCopies.name(update)
+                            + ", which keeps later writes only as old data",
                     history.undoCommand(update, true)));
         }
         return hints;

@@ -65,8 +65,7 @@ final class CreationOptions {
     @Option(
             names = "--overwrite",
             paramLabel = "PATH",
-            description =
-                    "Shipped file or directory whose content replaces that in its volume; the replaced files are kept aside")
+            description = "Shipped file or directory whose content replaces that in its volume; the old data is kept")
     private List<String> overwrite = new ArrayList<>();
 
     @Option(

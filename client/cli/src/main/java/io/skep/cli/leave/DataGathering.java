@@ -153,7 +153,9 @@ final class DataGathering {
             findings.note(describe(volume) + (size == 0 ? "" : " (" + ByteSizes.format(size) + ")")
                     + " first moves here from node " + node
                     + ", which restarts its services"
-                    + (volume.hostPath().isEmpty() ? "" : "; earlier files at that path are set aside"));
+                    + (volume.hostPath().isEmpty()
+                            ? ""
+                            : "; files that are already at that path are kept as old data"));
             if (!owner.at("Platform").equals(cluster.node(nodeId).at("Description", "Platform"))) {
                 findings.warn(
                         "node " + node + " has another CPU architecture; rebuild the indexes of databases afterwards");

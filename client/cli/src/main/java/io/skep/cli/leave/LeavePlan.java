@@ -223,7 +223,7 @@ final class LeavePlan {
         }
         departure.plan(nodeId).forEach(findings::add);
         findings.note(
-                "it leaves the cluster and its file. Once the stacks run, the old copies that moves left of their volumes are deleted");
+                "it leaves the cluster and its file. Once the stacks run, the old data that moves left of their volumes is deleted");
         stayingServices().stream().map(ClusterContents::stack).forEach(stack -> {
             findings.of(stack).note("it stays in the cluster");
             if (cameFromHost(stack)) {

@@ -169,9 +169,7 @@ final class ProtectionPlanText {
                                 ? ", which is too little; use --standby or --standby-dir"
                                 : ""));
         if (items.stream().anyMatch(item -> item.method() == Method.SYNC && item.restarts())) {
-            add(
-                    "Disk",
-                    "each converted volume also leaves its former directory as NAME.replaced-TIME, until you remove that");
+            add("Disk", "each converted volume also leaves its old data in NAME.replaced-TIME, until you remove that");
         }
     }
 

@@ -32,7 +32,7 @@ record RollbackPreview(StackApi api, String stack) {
         } else if (number == null && !rollback.followsHistory(data)) {
             return List.of(
                     data
-                            ? "Would undo the last safe update, and set aside all that the stack has written since"
+                            ? "Would undo the last safe update, and keep later writes only as old data"
                             : "Would undo the last deploy; the data stays as it is");
         }
         List<StackDeployment> planned = api.call(DeploymentRoutes.PREVIEW_ROLLBACK
@@ -51,7 +51,7 @@ record RollbackPreview(StackApi api, String stack) {
                 new ArrayList<>(List.of("Would cancel deployment " + active.number() + ", and undo its changes:"));
         active.changes().forEach(change -> lines.add("  " + change));
         if (active.protectsData() && !active.volumes().isEmpty()) {
-            lines.add(setAside(active.volumes()));
+            lines.add(laterWrites(active.volumes()));
         }
         return lines;
     }
@@ -66,7 +66,7 @@ record RollbackPreview(StackApi api, String stack) {
                 .map(undone -> undone.volumes().stream()
                         .filter(name -> !plan.unrestoredVolumes().contains(name))
                         .toList())
-                .forEach(volumes -> lines.add(setAside(volumes)));
+                .forEach(volumes -> lines.add(laterWrites(volumes)));
         if (!plan.unrestoredVolumes().isEmpty()) {
             lines.add("Not restored: " + String.join(", ", plan.unrestoredVolumes()));
         }
@@ -74,7 +74,7 @@ record RollbackPreview(StackApi api, String stack) {
         return lines;
     }
 
-    private static String setAside(List<String> volumes) {
-        return "Later writes to " + String.join(", ", volumes) + " are set aside.";
+    private static String laterWrites(List<String> volumes) {
+        return "Later writes to " + String.join(", ", volumes) + " are undone, and kept as old data.";
     }
 }

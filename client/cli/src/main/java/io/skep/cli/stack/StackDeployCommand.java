@@ -70,7 +70,7 @@ final class StackDeployCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         if (safe && noRollback) {
             throw new IOException(
-                    "--safe and --no-rollback exclude each other; a safe update keeps the failed data in a volume for inspection");
+                    "--safe and --no-rollback exclude each other; a safe update keeps what a failed version wrote as old data");
         }
         cluster.daemon(terminal).setConfirmed(yes.isConfirmed());
         try (StackApi api = cluster.connect(terminal)) {

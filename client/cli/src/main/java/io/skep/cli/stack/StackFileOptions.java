@@ -88,8 +88,7 @@ public final class StackFileOptions {
     @Option(
             names = "--overwrite",
             paramLabel = "PATH",
-            description =
-                    "Mounted file or directory whose content replaces that in its volume; the replaced files are kept aside")
+            description = "Mounted file or directory whose content replaces that in its volume; the old data is kept")
     private List<String> overwrite = new ArrayList<>();
 
     private boolean searchesParents;

@@ -158,8 +158,8 @@ record StackHistoryText(String stack, DeploymentHistory history) {
     private static String holds(KeptData copy) {
         long number = copy.deployment();
         return switch (copy.kind()) {
-            case FAILED -> "what failed deployment " + number + " left";
-            case REPLACED -> "what rollback " + number + " set aside";
+            case FAILED -> "old data from failed deployment " + number;
+            case REPLACED -> "old data from rollback " + number;
             default ->
                 (Boolean.TRUE.equals(copy.partial()) ? "only " + String.join(", ", copy.volumes()) : "the data")
                         + " from just before deployment " + number;

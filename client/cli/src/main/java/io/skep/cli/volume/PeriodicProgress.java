@@ -99,7 +99,7 @@ public final class PeriodicProgress {
         all.removeIf(kept -> kept.location().isEmpty());
         for (PeriodicDetails.Kept kept : all) {
             terminal.out()
-                    .println(printable("Node " + kept.node() + " keeps its earlier files in "
+                    .println(printable("Node " + kept.node() + " keeps old data in "
                             + (kept.location().startsWith("/") ? "" : "volume ") + kept.location()
                             + (kept.newerFiles() == 0
                                     ? "."

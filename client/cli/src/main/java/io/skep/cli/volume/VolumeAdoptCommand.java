@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         name = "adopt",
         description = {
             "Pin a volume to a node that has a copy of it.",
-            "Its tasks restart on that copy. Copies on other nodes become stale, and are not deleted."
+            "Its tasks restart on that copy. Copies on other nodes are kept as old data."
         },
         footer = "skep volume adopt shop_data --node oak",
         mixinStandardHelpOptions = true)

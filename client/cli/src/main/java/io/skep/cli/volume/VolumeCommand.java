@@ -77,7 +77,7 @@ public final class VolumeCommand implements Runnable {
         for (String node : nodes) {
             terminal.out()
                     .println("Node " + printable(node)
-                            + " keeps a stale copy, which no task uses. Delete it with: skep volume rm " + name
+                            + " keeps the old data, which no task uses. Delete it with: skep volume rm " + name
                             + " --node " + printable(node));
         }
     }

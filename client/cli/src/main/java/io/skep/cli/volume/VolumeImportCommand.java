@@ -104,7 +104,7 @@ final class VolumeImportCommand implements Callable<Integer> {
                         + ".");
         String replaced = printable(result.replaced());
         if (!replaced.isEmpty()) {
-            terminal.out().println("Its former data is kept. Delete it with: skep volume rm " + replaced);
+            terminal.out().println("Its old data is kept. Delete it with: skep volume rm " + replaced);
         }
         VolumeCommand.printStaleCopies(terminal, name, result.staleCopies());
         return CommandLine.ExitCode.OK;

@@ -57,7 +57,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
             names = "--keep",
             paramLabel = "DURATION",
             converter = DurationConverter.class,
-            description = "How long the old node keeps its copy, such as 0, 12h or 30d (default: 7d)")
+            description = "How long the former node keeps the old data, such as 0, 12h or 30d (default: 7d)")
     private @Nullable Duration keep;
 
     @Option(
@@ -115,12 +115,13 @@ final class VolumeMoveCommand implements Callable<Integer> {
         }
         terminal.out().println("Moved " + volumes(move, "volume", "", "") + " to " + printable(move.to()) + ".");
         for (String kept : move.setAside()) {
-            terminal.out().println("Node " + printable(move.to()) + " keeps earlier files in " + printable(kept) + ".");
+            terminal.out()
+                    .println("Node " + printable(move.to()) + " keeps its own old data in " + printable(kept) + ".");
         }
         for (String path : new TreeSet<>(move.hostPaths().values())) {
             terminal.out()
-                    .println("Node " + source + " keeps the old files in " + printable(path)
-                            + "; Skep does not delete them.");
+                    .println("Node " + source + " keeps the old data in " + printable(path)
+                            + "; Skep does not delete it.");
         }
         if (move.retention() > 0 && move.volumes().size() > move.hostPaths().size()) {
             Instant expiry = move.phaseStartedAt().plusNanos(move.retention());

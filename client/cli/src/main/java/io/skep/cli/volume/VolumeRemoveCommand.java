@@ -36,7 +36,10 @@ final class VolumeRemoveCommand implements Callable<Integer> {
                     "Name of a volume or of a copy in skep stack history, or a host path to forget; its files stay")
     private List<String> names = List.of();
 
-    @Option(names = "--node", paramLabel = "NODE", description = "Delete only the stale or unpinned copy on this node")
+    @Option(
+            names = "--node",
+            paramLabel = "NODE",
+            description = "Delete only the old data or the unpinned copy on this node")
     private @Nullable String node;
 
     @Option(

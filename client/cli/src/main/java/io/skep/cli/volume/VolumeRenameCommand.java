@@ -60,8 +60,7 @@ final class VolumeRenameCommand implements Callable<Integer> {
                                 || each.nodeDown()));
         if (!rename.replaced().isEmpty()) {
             terminal.out()
-                    .println("The former data of " + to + " is kept. Delete it with: skep volume rm "
-                            + rename.replaced());
+                    .println("The old data of " + to + " is kept. Delete it with: skep volume rm " + rename.replaced());
         }
         switch (rename.phase()) {
             case COMPLETED -> printResult(rename, started.hasBackups());

@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Restore a volume from the backup repository, and restart its tasks on that data.",
-            "Data that the node had before is kept as the volume NAME.replaced-TIME, or beside a bind's source.",
+            "The old data is kept in the volume NAME.replaced-TIME, or beside a bind's source.",
             VolumeTasks.HELP
         },
         footer = "skep volume restore shop_data --at 2026-03-01 --to elm",
@@ -117,7 +117,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
                         : response.replaced();
         if (!former.isEmpty()) {
             terminal.out()
-                    .println("The former version is " + printable(former)
+                    .println("The old data is " + printable(former)
                             + "; a process that has it open uses it until it restarts.");
         }
         ResponseText.printWarnings(terminal, response.warnings());
@@ -156,7 +156,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
                             + " restart on that data, without the changes since.");
         }
         if (plan.hasCopy()) {
-            terminal.out().println("The present data is set aside until you delete it.");
+            terminal.out().println("The present data is kept as old data until you delete it.");
         }
         ResponseText.printWarnings(terminal, plan.warnings());
     }

@@ -46,7 +46,7 @@ final class StackHistoryTextTest {
                                 + " | skep stack rollback shop --to 5 --data",
                         "shop.before-5 | the data from just before deployment 5 | - | 2027-01-11 09:01"
                                 + " | skep stack rollback shop --to 4 --data",
-                        "db.failed-1 | what failed deployment 3 left | 0 B | never | -");
+                        "db.failed-1 | old data from failed deployment 3 | 0 B | never | -");
     }
 
     @Test

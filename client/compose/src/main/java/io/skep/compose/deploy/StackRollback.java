@@ -107,8 +107,7 @@ public final class StackRollback {
             return update;
         }
         StackDeployment ended = watch(update).awaitSuccess();
-        ended.keptVolumes()
-                .forEach(name -> progress.accept("To delete the replaced data, run: skep volume rm " + name));
+        ended.keptVolumes().forEach(name -> progress.accept("To delete the old data, run: skep volume rm " + name));
         return ended;
     }
 

@@ -242,7 +242,7 @@ public final class StackVolumes {
         // Only its original leads to replaced data, so the original goes last, and stays if that data does.
         for (String name : new TreeSet<>(deleted.keySet()).reversed()) {
             if (waiting.contains(name)) {
-                errors.add("volume " + name + " is left until its replaced data can be deleted");
+                errors.add("volume " + name + " is left until its old data can be deleted");
                 continue;
             }
             progress.accept("Deleting volume " + name);

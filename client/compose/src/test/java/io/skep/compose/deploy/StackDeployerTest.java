@@ -488,7 +488,7 @@ class StackDeployerTest {
         assertThat(lines)
                 .containsExactly(
                         "Returning to the state before the update of 2026-01-02T03:04:05Z",
-                        "To delete the replaced data, run: skep volume rm app_db-old");
+                        "To delete the old data, run: skep volume rm app_db-old");
 
         ends("succeeded", "RestartError: web exited");
         assertThatExceptionOfType(SafeUpdateFailedException.class)

@@ -114,7 +114,7 @@ class StackVolumesTest {
         daemon.respondInTurn("/skep/volumes/" + replaced, CannedDaemon.response(409, "{message: in use}"));
 
         assertThatThrownBy(() -> find("shop").delete(_ -> {}))
-                .hasMessageContaining("in use; volume shop_data is left until its replaced data can be deleted");
+                .hasMessageContaining("in use; volume shop_data is left until its old data can be deleted");
         assertThat(daemon.changes()).containsExactly("DELETE /skep/volumes/" + replaced + "?node=oak");
     }
 

@@ -233,7 +233,7 @@ public final class DataFindings {
                         .filter(volume -> MountLabels.isWithin(
                                 source, volume.getProtection().getConverted().getHostPath()))
                         .map(volume -> "it was converted to volume " + volume.getName()
-                                + "; delete its old files when you no longer need them")
+                                + "; delete its old data when you no longer need it")
                         .findFirst()
                         .orElse("to keep using it, deploy a service that mounts it"),
                 "");

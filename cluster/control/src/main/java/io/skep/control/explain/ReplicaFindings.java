@@ -158,7 +158,7 @@ public final class ReplicaFindings {
                         FindingCode.REPLICA_UNUSED,
                         Severity.NOTICE,
                         volume,
-                        "node " + node + " keeps an earlier replica, which no task uses",
+                        "node " + node + " keeps a replica with old data, which no task uses",
                         new Hint(
                                 "delete it, unless it has writes that you need",
                                 "skep volume rm " + volume.getName() + " --node " + ShellWords.quote(node)))

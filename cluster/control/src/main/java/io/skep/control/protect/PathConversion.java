@@ -68,7 +68,7 @@ public record PathConversion(ConvertedPath path, String volume, List<String> rec
                     throw refusal(
                             hostPath,
                             "service " + service.getName() + " mounts " + host.path()
-                                    + ", and would keep the old files; remove that mount");
+                                    + ", and would keep using the old data; remove that mount");
                 } else if (path.getProjectDirectory().isEmpty()) {
                     path.setProjectDirectory(MountLabels.projectDirectory(service.getLabelsMap(), host.target()));
                 }

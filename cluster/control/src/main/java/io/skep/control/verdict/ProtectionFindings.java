@@ -183,7 +183,7 @@ public final class ProtectionFindings {
                             FindingCode.PERIODIC_COPY_UNUSED,
                             Severity.NOTICE,
                             subject(volume),
-                            "node " + node + " keeps a copy of the earlier data of " + SingleCopy.title(volume)
+                            "node " + node + " keeps a periodic copy with old data of " + SingleCopy.title(volume)
                                     + (PeriodicCopies.awaitsReplica(volume, copy)
                                             ? " until its replica is in sync"
                                             : ""),
@@ -216,9 +216,9 @@ public final class ProtectionFindings {
             List<String> places = notice.stream().map(Kept::place).distinct().toList();
             String node = "node " + VolumeRecords.nodeName(state, first.files().getNodeId());
             String message = places.size() == 1
-                    ? node + " keeps earlier files of " + SingleCopy.title(first.volume()) + " in " + first.place()
+                    ? node + " keeps old data of " + SingleCopy.title(first.volume()) + " in " + first.place()
                             + describeNewer(first.files())
-                    : node + " keeps earlier files, none newer than the copy that took over, in "
+                    : node + " keeps old data, with no file newer than the copy that took over, in "
                             + String.join(", ", places);
             add(
                     first.key(),
@@ -239,7 +239,7 @@ public final class ProtectionFindings {
         if (newer == 0) {
             return "";
         }
-        return "; " + newer + (newer == 1 ? " is" : " are") + " newer than the copy that took over"
+        return "; " + newer + (newer == 1 ? " file is" : " files are") + " newer than the copy that took over"
                 + kept.getNewerNamesList().stream()
                         .limit(NAMES_MAX)
                         .collect(Collectors.joining(", ", ": ", newer > NAMES_MAX ? ", ..." : ""));

@@ -69,7 +69,7 @@ public final class HostPathMoves {
                 if (state.volumes().get(BackupMounts.bindName(DisplayFormat.serviceName(service), mount.getSource()))
                         == null) {
                     return "service " + DisplayFormat.serviceName(service) + " also mounts " + mount.getSource()
-                            + ", and would keep the old files; "
+                            + ", and would keep using the old data; "
                             + (TaskStates.isGlobal(service)
                                     ? "remove that mount"
                                     : "to move it too, " + request(service, mount));

@@ -80,9 +80,9 @@ public final class ReplicaObstacles {
                                 .getId()
                                 .equals(Replicas.pair(volume).getId()))
                 .map(replica -> replica.getAction() == Action.KEEP
-                        ? "it keeps an earlier replica; delete that with \"skep volume rm " + volume.getName()
+                        ? "it keeps a replica with old data; delete that with \"skep volume rm " + volume.getName()
                                 + " --node " + ShellWords.quote(DisplayFormat.name(node)) + "\""
-                        : "it has yet to delete an earlier replica")
+                        : "it has yet to delete a replica with old data")
                 .findFirst()
                 .orElse(null);
     }

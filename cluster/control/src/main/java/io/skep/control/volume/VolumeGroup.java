@@ -226,7 +226,7 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
                     continue;
                 }
                 if (copy.getDeleting()) {
-                    return "it is still deleting its old copy of volume " + volume.getName() + "; try again shortly";
+                    return "it is still deleting its old data of volume " + volume.getName() + "; try again shortly";
                 } else if (!copy.hasExpiresAt() && volume.getHostPath().isEmpty()) {
                     return "it has another copy of volume " + volume.getName() + "; delete that with \"skep volume rm "
                             + volume.getName() + " --node " + ShellWords.quote(DisplayFormat.name(target))

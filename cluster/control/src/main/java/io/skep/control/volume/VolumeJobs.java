@@ -137,7 +137,7 @@ public final class VolumeJobs {
                 if (copy.getDeleting()) {
                     throw new CommandException(
                             Code.FAILED_PRECONDITION,
-                            "node " + DisplayFormat.name(target) + " is deleting its old copy; try again afterwards");
+                            "node " + DisplayFormat.name(target) + " is deleting its old data; try again afterwards");
                 }
                 copy.clearExpiresAt();
             }

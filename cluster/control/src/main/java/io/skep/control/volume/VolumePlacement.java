@@ -227,8 +227,8 @@ public final class VolumePlacement {
                 String arguments = volume.getName() + " --node " + ShellWords.quote(node);
                 return new VolumeObstacle(
                         WaitingReason.VOLUME_STALE_COPY,
-                        "node " + node + " has a stale copy of volume " + volume.getName(),
-                        new Hint("delete the copy", "skep volume rm " + arguments),
+                        "node " + node + " has old data of volume " + volume.getName(),
+                        new Hint("delete it", "skep volume rm " + arguments),
                         new Hint("use it", "skep volume adopt " + arguments));
             }
         }
@@ -263,11 +263,11 @@ public final class VolumePlacement {
                         subject + " is held: " + moved.getHold().getReason())
                 : new VolumeObstacle(
                         WaitingReason.VOLUME_STALE_COPY,
-                        "node " + node + " has only old files of " + subject + ", whose data is on node "
+                        "node " + node + " has only old data of " + subject + ", whose current data is on node "
                                 + VolumeRecords.ownerName(state, moved),
                         new Hint("let the service run on that node", ""),
                         new Hint(
-                                "allow it to use the old files",
+                                "allow it to use the old data",
                                 "skep volume rm " + moved.getName() + " --node " + ShellWords.quote(node)));
     }
 

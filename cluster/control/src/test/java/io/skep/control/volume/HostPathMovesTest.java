@@ -127,7 +127,7 @@ final class HostPathMovesTest {
                 .singleElement()
                 .extracting(task -> task.getStatus().getErr())
                 .asString()
-                .contains("only old files");
+                .contains("only old data");
 
         assertThat(move("a")).isNull();
         finish("b", "a");

@@ -461,8 +461,8 @@ final class PinnedVolumesTest {
         setNode(old, NodeStatus.State.READY);
         run(release("data"));
         run(release("data"));
-        assertThat(pending(DB)).singleElement().asString().contains("has a stale copy of volume data");
-        assertThat(why(DB).findings().getFirst().text()).contains("has a stale copy");
+        assertThat(pending(DB)).singleElement().asString().contains("has old data of volume data");
+        assertThat(why(DB).findings().getFirst().text()).contains("has old data");
 
         run(adopt("data", old));
         assertThat(nodesOf(DB)).containsExactly(old);

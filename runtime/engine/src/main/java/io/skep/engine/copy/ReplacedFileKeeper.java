@@ -34,7 +34,7 @@ final class ReplacedFileKeeper implements TreeScanner.Changes {
         String name = String.valueOf(destination.getFileName());
         try (TreeWriter tree = new TreeWriter(directory, Set.of(TrackedTree.NAME), true);
                 TreeWriter kept = new TreeWriter(parent, Set.of(name), true)) {
-            SpaceGuard space = new SpaceGuard(parent, "free up space for the replaced files in " + destination);
+            SpaceGuard space = new SpaceGuard(parent, "free up space for the old data in " + destination);
             for (RoundJournal round : rounds) {
                 round.read(new ReplacedFileKeeper(tree, kept, name, space));
             }

@@ -88,7 +88,7 @@ public final class StandbyCopy {
         if (!placed.isCommitted() && placed.record().getKeepDirectory().isEmpty()) {
             if (Files.isRegularFile(keepDirectory)
                     || !CopyDirectories.list(keepDirectory).isEmpty()) {
-                throw new IOException("cannot keep the replaced files of " + root + " in " + keepDirectory
+                throw new IOException("cannot keep the old data of " + root + " in " + keepDirectory
                         + ", which has other files; move them away");
             }
             ledger.save(root, placed.record().toBuilder().setKeepDirectory(keepDirectory.toString()));

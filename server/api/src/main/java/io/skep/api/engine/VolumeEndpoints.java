@@ -103,7 +103,7 @@ public final class VolumeEndpoints {
             throw new ApiException(
                     409,
                     "remove " + name + ": the swarm tracks this volume's data; on a manager, run \"skep volume rm "
-                            + name + "\", with \"--node NODE\" to delete only a stale copy");
+                            + name + "\", with \"--node NODE\" to delete only old data");
         }
         Volume found = volumes().find(name);
         if (found != null && isBusy(found)) {

@@ -265,7 +265,7 @@ final class LocalTransferEndpoints {
         Path target = path.isEmpty() ? null : target(path, data);
         return transfer(target == null ? new Object() : target, session -> {
             if (kept != null) {
-                session.warn("the former content of the directory is kept as " + kept);
+                session.warn("the old data of the directory is kept in " + kept);
             }
             if (!writers.isEmpty()) {
                 session.warn("container " + VolumeUsers.name(writers.getFirst())

@@ -80,7 +80,7 @@ public final class StackCopies {
         return inventories.stream()
                 .map(Inventory::error)
                 .filter(Objects::nonNull)
-                .map(error -> error + "; its failed or replaced data is not listed")
+                .map(error -> error + "; its old data is not listed")
                 .toList();
     }
 

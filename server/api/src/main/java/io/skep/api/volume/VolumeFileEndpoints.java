@@ -282,8 +282,8 @@ public final class VolumeFileEndpoints {
         BackupSnapshots.Snapshot source = SnapshotJson.of(snapshot);
         List<String> warnings = new ArrayList<>(backups().restoreWarnings(state, name, snapshot, node));
         if (!former.inside().isEmpty()) {
-            warnings.add("the app can still see and serve the former version, /" + former.inside() + ": "
-                    + former.error() + "; move or delete it with \"skep exec\"");
+            warnings.add("the app can still see and serve the old data, /" + former.inside() + ": " + former.error()
+                    + "; move or delete it with \"skep exec\"");
         }
         return new RestoredVolumeFile(
                 source.snapshot(),

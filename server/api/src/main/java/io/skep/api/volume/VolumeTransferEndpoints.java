@@ -240,7 +240,7 @@ final class VolumeTransferEndpoints {
                             ? "node " + DisplayFormat.name(node) + " is the standby of volume " + name
                                     + "; import on its primary, or first run \"skep volume move " + name + " --to "
                                     + holder + "\""
-                            : "node " + DisplayFormat.name(node) + " keeps an earlier replica of volume " + name
+                            : "node " + DisplayFormat.name(node) + " keeps a replica with old data of volume " + name
                                     + "; delete that with \"skep volume rm " + name + " --node " + holder + "\"");
         }
     }

@@ -139,7 +139,7 @@ final class DockerReturnCheck {
                                             + target + "; detach it")
                             : note(
                                     FindingCode.LEAVE_DIFFERS,
-                                    "Docker has earlier data for volume " + handover.target()
+                                    "Docker has old data for volume " + handover.target()
                                             + ", which is kept under another name"));
         }
         if (!ReturnedVolumes.moves(volume) || DataMove.canRename(Path.of(skep.root()), target)) {

@@ -104,7 +104,7 @@ final class ReturnedVolumes {
 
     private void setAside(JsonView volume) throws IOException {
         Path data = Path.of(volume.text("Mountpoint"));
-        String text = "Docker's earlier data of volume " + volume.text("Name") + " is kept in ";
+        String text = "Docker's old data of volume " + volume.text("Name") + " is kept in ";
         if (Files.isSymbolicLink(data)) {
             report.accept(note(FindingCode.LEAVE_DIFFERS, text + Files.readSymbolicLink(data)));
             AtomicFiles.delete(data);

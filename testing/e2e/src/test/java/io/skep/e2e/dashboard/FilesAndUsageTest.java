@@ -315,7 +315,7 @@ class FilesAndUsageTest {
     private String restore(String name, String path) {
         return volume("restore", name, "--path=" + path)
                 .expect()
-                .replaceFirst("(?s).*The former version is in volume (\\S+);.*", "$1");
+                .replaceFirst("(?s).*The old data is in volume (\\S+);.*", "$1");
     }
 
     private String bindName() {

@@ -208,7 +208,7 @@ class ProjectFilesTest {
         assertThat(manager.skep("volume", "import", "rows", source, "--to", worker.name())
                         .expect())
                 .contains("pinned to node " + worker.name())
-                .doesNotContain("former data");
+                .doesNotContain("old data");
         assertThat(shell(LISTING, dataOf("rows"))).isEqualTo(listing);
 
         // What an interrupted export could have left.

@@ -90,7 +90,7 @@ class ManagedHostPathsTest {
         onDisk(manager, "mount -t tmpfs usb usb");
 
         assertThat(move(manager).expect())
-                .contains("keeps earlier files in " + app + ".replaced-", "keeps the old files in " + app + ";");
+                .contains("keeps its own old data in " + app + ".replaced-", "keeps the old data in " + app + ";");
         awaitLogs(manager, "1 3");
         assertThat(inTask(manager, "reader", "cat /db/log").expect()).isEqualTo("1\n3");
         assertThat(onDisk(manager, "cat app.replaced-*/note")).isEqualTo("other");

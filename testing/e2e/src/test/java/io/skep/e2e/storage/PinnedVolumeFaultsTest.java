@@ -213,7 +213,7 @@ class PinnedVolumeFaultsTest {
     void releaseStartsEmptyAndAdoptReturnsToTheOldRows() {
         setAvailability("pause", List.of(docker));
         List<String> old = onSkep.acknowledged();
-        assertThat(manager.skep("volume", "release", "a-data").expect()).contains("Node pin2 keeps a stale copy");
+        assertThat(manager.skep("volume", "release", "a-data").expect()).contains("Node pin2 keeps the old data");
         assertThat(onSkep.awaitWrite(manager)).isEqualTo(manager);
         assertThat(onSkep.rows(manager)).doesNotContainAnyElementsOf(old);
 
@@ -242,7 +242,7 @@ class PinnedVolumeFaultsTest {
         awaitError("a", "pinned volume a-data is missing on this node");
         assertThat(volumes()).contains("a-data pinned pin2 missing - a - /data");
 
-        assertThat(manager.skep("volume", "release", "a-data").expect()).doesNotContain("pin2 keeps a stale copy");
+        assertThat(manager.skep("volume", "release", "a-data").expect()).doesNotContain("pin2 keeps the old data");
         assertThat(onSkep.awaitWrite(manager)).isEqualTo(skep);
     }
 

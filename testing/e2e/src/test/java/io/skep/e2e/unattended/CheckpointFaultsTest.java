@@ -125,7 +125,7 @@ class CheckpointFaultsTest {
         assertThat(deploy("true; " + GOOD, "--safe").expect())
                 .contains("the data of failed deployment 5 is no longer kept");
         assertThat(manager.skep("stack", "history", "shop").expect())
-                .contains("shop.before-6", "what rollback 4 set aside")
+                .contains("shop.before-6", "old data from rollback 4")
                 .doesNotContain("data.failed-");
         manager.skep("volume", "rm", "shop.before-6").expect();
         assertThat(inVolume("ls -A ../checkpoints").expect()).isEmpty();

@@ -144,7 +144,7 @@ public final class VolumeRenames {
         }
         return volume.getStaleCopiesList().stream()
                         .anyMatch(copy -> copy.getDeleting() && copy.getNodeId().equals(node.getId()))
-                ? "node " + DisplayFormat.name(node) + " is deleting its old copy of " + subject
+                ? "node " + DisplayFormat.name(node) + " is deleting its old data of " + subject
                         + "; try again afterwards"
                 : null;
     }

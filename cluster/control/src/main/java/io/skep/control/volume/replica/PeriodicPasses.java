@@ -84,10 +84,10 @@ final class PeriodicPasses {
             } else if (volume.getPeriodic().getKeptList().stream()
                     .anyMatch(kept -> PeriodicOperations.isAwaited(kept)
                             && kept.getNodeId().equals(targetId))) {
-                return target + " to set its newer files aside";
+                return target + " to save its newer files as old data";
             }
         }
-        return set.isDeletingOn(targetId) ? target + " to delete its old copy" : null;
+        return set.isDeletingOn(targetId) ? target + " to delete its old data" : null;
     }
 
     /** @param isDue says whether a time has come, and otherwise wakes the loop then */

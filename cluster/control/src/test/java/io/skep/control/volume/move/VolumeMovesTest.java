@@ -302,7 +302,7 @@ final class VolumeMovesTest {
 
         cluster.setNodeState("b", NodeStatus.State.READY);
         assertThat(cluster.rejection(adopt("a"))).endsWith("has expired and is being deleted");
-        assertThat(cluster.rejection(move("data", "a"))).contains("still deleting its old copy");
+        assertThat(cluster.rejection(move("data", "a"))).contains("still deleting its old data");
         operations("a").forEach(operation -> send(operation, failure("in use")));
         assertThat(operations("a")).isEmpty();
         cluster.advance(Duration.ofHours(1));

@@ -182,8 +182,8 @@ final class PeriodicFailoverTest {
                 .filteredOn(finding -> finding.code() == FindingCode.FAILOVER_FILES_KEPT)
                 .extracting(Finding::message)
                 .containsExactly(
-                        "node host-a keeps earlier files, none newer than the copy that took over, in volume cache, volume data",
-                        "node host-a keeps earlier files of volume photos in volume photos; 1 is newer than the copy that took over: new.jpg");
+                        "node host-a keeps old data, with no file newer than the copy that took over, in volume cache, volume data",
+                        "node host-a keeps old data of volume photos in volume photos; 1 file is newer than the copy that took over: new.jpg");
     }
 
     @Test

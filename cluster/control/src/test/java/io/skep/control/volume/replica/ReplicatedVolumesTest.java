@@ -355,7 +355,8 @@ final class ReplicatedVolumesTest {
         nodes.settle();
         assertThat(nodes.nodesOf("db")).containsExactly("b");
         assertThat(nodes.roles("data")).isEqualTo("b IN_SYNC c");
-        assertThat(findings()).containsExactly("NOTICE data node host-a keeps an earlier replica, which no task uses");
+        assertThat(findings())
+                .containsExactly("NOTICE data node host-a keeps a replica with old data, which no task uses");
 
         nodes.run(change(
                 "data",

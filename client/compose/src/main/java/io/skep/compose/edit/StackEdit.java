@@ -111,6 +111,10 @@ public final class StackEdit implements Closeable {
         }
         EditedModel model = new EditedModel(original, edited, deployed, shipments);
         StackModel stack = model.build(networks());
+        stack.services().stream()
+                .filter(service -> !deployed.specs().containsKey(service.name()))
+                .forEach(service -> PastedServices.check(service, after, diagnostics));
+        diagnostics.requireNoErrors();
         edited.services().stream()
                 .filter(service -> service.build() != null)
                 .forEach(service -> diagnostics.note(

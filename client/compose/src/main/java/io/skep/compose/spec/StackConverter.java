@@ -40,7 +40,7 @@ public final class StackConverter {
                     project.root().get("services"),
                     project.inactiveServices().isEmpty()
                             ? "the stack has no services"
-                            : "all services have profiles; choose one with --profile");
+                            : "all services have profiles; choose one with --profile, or with COMPOSE_PROFILES in .env");
         }
         ComposeDependencies dependencies = new ComposeDependencies(scope);
         NetworkConverter networks = new NetworkConverter(scope);

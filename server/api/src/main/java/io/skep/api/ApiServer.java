@@ -48,6 +48,7 @@ import io.skep.certs.tls.BulkTuner;
 import io.skep.common.ApiVersion;
 import io.skep.common.NodeConditions;
 import io.skep.common.Timings;
+import io.skep.control.verdict.VerdictCache;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ClusterSetting;
@@ -143,12 +144,13 @@ public final class ApiServer implements AutoCloseable {
         this.engineEvents = containers == null ? () -> {} : containers.events().listen(events::add);
         this.scoped = new ScopedSockets(engine.dataRoot().resolve("sockets"), node::access, this::listenFor);
         this.registryListener = new RegistryListener(this::registrySettings, this::listenForRegistry, conditions);
+        VerdictCache verdicts = new VerdictCache();
         this.authenticator = new RequestAuthenticator(
                 node,
                 new AuditLog(engine.auditFile(), auditCopy),
-                updatingListeners(Routes.of(engine, node, events, containers)),
+                updatingListeners(Routes.of(engine, node, events, containers, verdicts)),
                 Routes.registry(node, containers),
-                caller -> updatingListeners(Routes.of(engine, node, events, containers, caller)));
+                caller -> updatingListeners(Routes.of(engine, node, events, containers, caller, verdicts)));
         this.registryReplicator = containers == null
                 ? null
                 : new RegistryReplicator(new EngineProvider(containers)::registry, node.registryPeers());

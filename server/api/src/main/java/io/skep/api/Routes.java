@@ -85,6 +85,7 @@ import io.skep.backup.restic.ResticDirectories;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.explain.CallerHints;
+import io.skep.control.verdict.VerdictCache;
 import io.skep.engine.Engine;
 import io.skep.node.SwarmNode;
 import io.skep.registry.RegistryPermissions;
@@ -107,6 +108,10 @@ public final class Routes {
     private Routes() {}
 
     public static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers) {
+        return of(engine, node, events, containers, new VerdictCache());
+    }
+
+    static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, VerdictCache verdicts) {
         EngineProvider engineProvider = new EngineProvider(containers);
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
         Router router = of(engine, node, events, engineProvider, engineProvider, surveyor);
@@ -114,15 +119,13 @@ public final class Routes {
         new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         addFilesAndHistory(
                 router,
-                engine,
-                node,
-                () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()));
+engine, node, verdicts, () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()));
         new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
         new RegistryAdminEndpoints(new ClusterProvider(node), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
         new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity(), (_, hint) -> hint).addTo(router);
         StatusEndpoints status =
-                new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true, (_, hint) -> hint);
+                new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true, (_, hint) -> hint, verdicts);
         status.addTo(router);
         new AcknowledgementEndpoints(
                         new ClusterProvider(node),
@@ -164,6 +167,10 @@ public final class Routes {
      */
     public static Router of(
             EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, ApiCaller caller) {
+        return of(engine, node, events, containers, caller, new VerdictCache());
+    }
+
+    static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, ApiCaller caller, VerdictCache verdicts) {
         EngineProvider engineProvider = new EngineProvider(containers);
         BooleanSupplier isAdministrator =
                 () -> CallerPermissions.of(node.access(), caller).isAdministrator();
@@ -174,7 +181,7 @@ public final class Routes {
         Router router = of(engine, seen, events, networks, engineProvider, surveyor);
         new ClusterVolumeEndpoints(new ClusterProvider(seen), surveyor, isAdministrator).addTo(router);
         new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(seen)).addTo(router);
-        addFilesAndHistory(router, engine, node, () -> CallerPermissions.of(node.access(), caller));
+        addFilesAndHistory(router, engine, node, verdicts, () -> CallerPermissions.of(node.access(), caller));
         new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
                 .addTo(router);
         // Replicas are counted on all managers, including those hidden from the caller.
@@ -193,8 +200,7 @@ public final class Routes {
                 node,
                 engine.hostname(),
                 state -> AuthorizedView.of(state, CallerPermissions.of(node.access(), caller)),
-                isAdministrator,
-                hints);
+                isAdministrator, hints, verdicts);
         status.addTo(router);
         new AcknowledgementEndpoints(
                         new ClusterProvider(node),
@@ -232,9 +238,9 @@ public final class Routes {
 
     /** These endpoints need the whole state, and check the caller's permissions themselves. */
     private static void addFilesAndHistory(
-            Router router, EngineInfo engine, SwarmNode node, Supplier<CallerPermissions> permissions) {
+            Router router, EngineInfo engine, SwarmNode node, VerdictCache verdicts, Supplier<CallerPermissions> permissions) {
         new UsageHistoryEndpoints(new ClusterProvider(node), permissions).addTo(router);
-        new AppEndpoints(new ClusterProvider(node), permissions).addTo(router);
+        new AppEndpoints(new ClusterProvider(node), permissions, verdicts).addTo(router);
         new AvailabilityEndpoints(new ClusterProvider(node), engine.dataRoot(), permissions).addTo(router);
         new VolumeFileEndpoints(
                         node,

@@ -55,6 +55,11 @@ public final class Verdicts {
 
     /** Judges the apps of which {@code visible}, the caller's view of the state, has all services. */
     public Verdicts(ClusterState state, ClusterState visible, Instant now) {
+        this(state, visible, now, new HashMap<>());
+    }
+
+    /** @param judged the unfiltered verdicts that are known for this state; new ones are added */
+    Verdicts(ClusterState state, ClusterState visible, Instant now, Map<Finding.Subject, AppVerdict> judged) {
         this.state = state;
         this.now = now;
         this.advice = new ProtectionAdvice(state);
@@ -69,7 +74,7 @@ public final class Verdicts {
             if (seesAll
                     || app.services().stream()
                             .allMatch(service -> visible.services().get(service.getId()) != null)) {
-                AppVerdict whole = judge(app);
+                AppVerdict whole = judged.computeIfAbsent(app.subject(), _ -> judge(app));
                 AppVerdict verdict = seesAll
                         ? whole
                         : whole.withExplanation("", "", List.of(new Hint("ask an administrator for the details", "")));
@@ -220,9 +225,11 @@ public final class Verdicts {
     private static List<Hint> hints(Loss loss) {
         Hint preview =
                 new Hint("see the effect on each service", "skep node preview-loss " + ShellWords.quote(loss.node()));
-        return loss.effect().fix().isEmpty()
-                ? List.of(preview)
-                : List.of(new Hint("to change that: " + loss.effect().fix(), ""), preview);
+        String fix = loss.effect().fix();
+        Hint change = fix.startsWith("skep ")
+                ? new Hint("keep a copy on another node", fix)
+                : new Hint("to change that: " + fix, "");
+        return fix.isEmpty() ? List.of(preview) : List.of(change, preview);
     }
 
     /** Managers count because of the floating address. */

@@ -22,6 +22,7 @@ import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.store.Transaction;
 import io.skep.wire.BindSource;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
@@ -44,6 +45,7 @@ import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeBackup;
 import io.skep.wire.VolumeHold;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
@@ -138,6 +140,7 @@ final class VerdictsTest {
         confirm();
 
         assertThat(verdict()).isEqualTo("would wait: without host-a, db: volume data is only on this node");
+        assertThat(verdicts().list().getLast().hints().getFirst().command()).isEqualTo("skep stack protect base");
         loseAsPredicted(AppOutcome.WAITS);
     }
 
@@ -367,6 +370,33 @@ final class VerdictsTest {
         Verdicts seen = new Verdicts(state(), view.state(), nodes.cluster.world.now());
 
         assertThat(seen.list() + " " + seen.notices()).contains("shop").doesNotContain("bank", "host-b");
+    }
+
+    @Test
+    void callersShareAVerdictUntilTheStateChanges() {
+        deployShop();
+        VerdictCache cache = new VerdictCache();
+        Instant now = nodes.cluster.world.now();
+        Transaction restricted = new Transaction(ClusterState.empty(), now);
+        state().services().values().forEach(service -> restricted.put(Kind.SERVICE, service));
+
+        AppVerdict first = cache.of(state(), state(), now).list().getFirst();
+        assertThat(cache.of(state(), restricted.state(), now).list().getFirst().reason()).isEmpty();
+        assertThat(cache.of(state(), ClusterState.empty(), now).list()).isEmpty();
+        assertThat(cache.of(state(), state(), now.plusSeconds(4)).list().getFirst()).isSameAs(first);
+
+        confirm();
+        assertThat(cache.of(state(), state(), now).list().getFirst().describe()).isEqualTo("survives");
+    }
+
+    @Test
+    void aSharedVerdictAgesWithItsPeriodicCopy() {
+        var _ = copyPeriodically(PeriodicSettings.newBuilder());
+        VerdictCache cache = new VerdictCache();
+        Instant now = nodes.cluster.world.now();
+        long loss = cache.of(state(), state(), now).list().getFirst().lossSeconds();
+
+        assertThat(cache.of(state(), state(), now.plusSeconds(1)).list().getFirst().lossSeconds()).isEqualTo(loss + 1);
     }
 
     private void deployShop() {

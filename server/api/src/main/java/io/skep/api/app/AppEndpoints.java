@@ -5,6 +5,7 @@ import io.skep.api.http.Router;
 import io.skep.api.usage.AvailabilityRunner;
 import io.skep.apitypes.app.AppRoutes;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.verdict.VerdictCache;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import java.util.function.Supplier;
@@ -13,18 +14,20 @@ import java.util.function.Supplier;
 public final class AppEndpoints {
     private final ClusterProvider clusterProvider;
     private final Supplier<CallerPermissions> permissions;
+    private final VerdictCache verdicts;
 
     /** @param clusterProvider provides the whole cluster, because hidden objects can decide a verdict */
-    public AppEndpoints(ClusterProvider clusterProvider, Supplier<CallerPermissions> permissions) {
+    public AppEndpoints(ClusterProvider clusterProvider, Supplier<CallerPermissions> permissions, VerdictCache verdicts) {
         this.clusterProvider = clusterProvider;
         this.permissions = permissions;
+        this.verdicts = verdicts;
     }
 
     public void addTo(Router router) {
         router.add(AppRoutes.LIST, _ -> {
             ClusterAccess cluster = clusterProvider.cluster();
             ClusterState state = cluster.lastKnownState();
-            return new AppSummaries(state, AvailabilityRunner.observes(cluster), cluster.now()).list(permissions.get());
+            return new AppSummaries(state, AvailabilityRunner.observes(cluster), cluster.now()).list(permissions.get(), verdicts);
         });
     }
 }

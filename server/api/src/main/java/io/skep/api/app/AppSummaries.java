@@ -14,7 +14,8 @@ import io.skep.control.exposure.Entrance;
 import io.skep.control.exposure.Exposure;
 import io.skep.control.image.UpdateOutlook;
 import io.skep.control.image.WatchedService;
-import io.skep.control.verdict.Verdicts;
+import io.skep.control.verdict.ClusterApp;
+import io.skep.control.verdict.VerdictCache;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -46,19 +47,18 @@ final class AppSummaries {
         this.state = state;
         this.hasQuorum = hasQuorum;
         this.now = now;
-        this.servicesByApp = state.services().values().stream()
-                .sorted(Comparator.comparing(DisplayFormat::serviceName))
-                .collect(Collectors.groupingBy(AppObservations::appOf));
+        this.servicesByApp = ClusterApp.all(state).stream()
+.collect(Collectors.toMap(app -> subject(app.name(), app.isStack()), ClusterApp::services));
         this.observations = AppObservations.of(state, now);
         this.exposure = Exposure.of(state);
         this.backups = new AppBackups(state, now);
     }
 
-    List<AppSummary> list(CallerPermissions rights) {
+    List<AppSummary> list(CallerPermissions rights, VerdictCache verdicts) {
         ClusterState visible = AuthorizedView.of(state, rights);
         List<AppSummary> apps = new ArrayList<>();
         // Only an app whose services the caller all sees has a verdict.
-        for (AppVerdict verdict : new Verdicts(state, visible, now).list()) {
+        for (AppVerdict verdict : verdicts.of(state, visible, now).list()) {
             AppVerdict adapted = verdict.withExplanation(
                     verdict.node(),
                     verdict.reason(),

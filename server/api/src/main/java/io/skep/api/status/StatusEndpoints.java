@@ -24,6 +24,7 @@ import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.model.Nodes;
+import io.skep.control.verdict.VerdictCache;
 import io.skep.control.verdict.Verdicts;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ConditionReports;
@@ -61,6 +62,7 @@ public final class StatusEndpoints {
     private final UnaryOperator<ClusterState> authorizedView;
     private final BooleanSupplier isAdministrator;
     private final BiFunction<ClusterState, Hint, Hint> callerHints;
+    private final VerdictCache verdictCache;
 
     /**
      * Creates the endpoint.
@@ -74,12 +76,13 @@ public final class StatusEndpoints {
             String hostname,
             UnaryOperator<ClusterState> authorizedView,
             BooleanSupplier isAdministrator,
-            BiFunction<ClusterState, Hint, Hint> callerHints) {
+            BiFunction<ClusterState, Hint, Hint> callerHints, VerdictCache verdictCache) {
         this.node = node;
         this.hostname = hostname;
         this.authorizedView = authorizedView;
         this.isAdministrator = isAdministrator;
         this.callerHints = callerHints;
+        this.verdictCache = verdictCache;
     }
 
     public void addTo(Router router) {
@@ -198,7 +201,7 @@ public final class StatusEndpoints {
         List<Member> members = cluster.members();
         Instant now = cluster.now();
         ClusterStatus status = new ClusterStatus(state, visible, members, now);
-        Verdicts verdicts = new Verdicts(state, visible, now);
+        Verdicts verdicts = verdictCache.of(state, visible, now);
         Collection<Node> nodes = List.copyOf(visible.nodes().values());
         List<Finding> findings = findings(cluster, state, visible, status, verdicts);
         findings.replaceAll(new RecentDeployments(state, visible, now)::addTo);

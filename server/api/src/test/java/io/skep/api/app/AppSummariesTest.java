@@ -9,6 +9,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.usage.AppAvailability.State;
 import io.skep.common.Times;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.verdict.VerdictCache;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -34,6 +35,7 @@ class AppSummariesTest {
     private final List<VolumeRecord.Builder> volumes = new ArrayList<>();
     private final List<String> followed = new ArrayList<>();
     private final AccessRule.Builder rule = AccessRule.newBuilder().setRole(AccessRule.Role.ADMIN);
+    private final VerdictCache verdicts = new VerdictCache();
     private boolean hasQuorum = true;
 
     @Test
@@ -146,6 +148,6 @@ class AppSummariesTest {
                 .setLoginRule(rule)
                 .build();
         return new AppSummaries(transaction.commit(), hasQuorum, NOW)
-                .list(CallerPermissions.of(Access.getDefaultInstance(), caller));
+                .list(CallerPermissions.of(Access.getDefaultInstance(), caller), verdicts);
     }
 }

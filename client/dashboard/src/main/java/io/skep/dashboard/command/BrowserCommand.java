@@ -1,6 +1,7 @@
 package io.skep.dashboard.command;
 
 import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
 import io.skep.compose.file.CommandWords;
 import io.skep.dashboard.command.OfferedCommand.Preview;
 import java.io.IOException;
@@ -92,7 +93,7 @@ record BrowserCommand(
         } else if (has("--abandon")) {
             return "Abandon the update";
         }
-        return has("--forget-kept") ? "Forget the kept files" : command.label;
+        return has("--forget-kept") ? "Forget the old data" : command.label;
     }
 
     String subject() {
@@ -114,6 +115,7 @@ record BrowserCommand(
     String loss() {
         String data = String.join(", ", operands);
         return switch (command) {
+            case SERVICE_UPDATE -> lossOfUpdate(data);
             case STACK_ROLLBACK -> has("--data") ? data + " loses what it wrote since the copy of its data." : "";
             case STACK_FAILOVER -> data + " loses what it wrote since its last periodic copy.";
             case STACK_SYNC ->
@@ -138,6 +140,16 @@ record BrowserCommand(
             case NODE_RM -> "The cluster can no longer use the data on " + data + ".";
             default -> "";
         };
+    }
+
+    private String lossOfUpdate(String service) {
+        String label = options.getOrDefault("--label-add", "");
+        String disposable = SkepLabel.BACKUP_DISPOSABLE.key() + "=";
+        if (label.startsWith(disposable)) {
+            return "The data of " + service + " in " + label.substring(disposable.length())
+                    + " gets no backup, and can be lost when a task is replaced.";
+        }
+        return has("--force") ? service + " loses the files that only its present containers have." : "";
     }
 
     private boolean has(String option) {

@@ -16,12 +16,13 @@ public enum OfferedCommand {
             Scope.SERVICE,
             Preview.PLAN,
             1,
-            "--image= --force --label-add= --label-rm= --constraint-add= --constraint-rm="
+            "--image= --force --detach --label-add= --label-rm= --constraint-add= --constraint-rm="
                     + " --replicas-max-per-node= --limit-memory= --reserve-memory= --reserve-cpu="
                     + " --generic-resource-rm= --restart-condition= --health-start-period= --update-delay="),
     SERVICE_ROLLBACK("Roll back", Scope.SERVICE, Preview.PLAN, 1, ""),
     SERVICE_SCALE("Scale", Scope.SERVICE, Preview.PLAN, 1, ""),
     UPDATE_RUN("Update", Scope.SERVICE, Preview.PLAN, 1, "--retry"),
+    UPDATE_LS("Check for newer images", Scope.CLUSTER, Preview.HELP, 0, "--check"),
     JOB_RUN("Run", Scope.SERVICE, Preview.HELP, 1, "--replace"),
     STACK_ROLLBACK("Roll back", Scope.STACK, Preview.PLAN, 1, "--to= --data --abandon"),
     STACK_SYNC("Sync", Scope.STACK, Preview.HELP, 1, "--force"),
@@ -51,6 +52,7 @@ public enum OfferedCommand {
     NODE_DEMOTE("Demote", Scope.CLUSTER, Preview.HELP, 1, ""),
     NODE_RM("Remove", Scope.CLUSTER, Preview.HELP, 1, ""),
     NODE_REBALANCE("Rebalance", Scope.CLUSTER, Preview.ESTIMATE, 0, "--cancel"),
+    SWARM_CA("Rotate the CA", Scope.CLUSTER, Preview.HELP, 0, "--rotate"),
     NOTIFY_TEST("Test", Scope.CLUSTER, Preview.HELP, 1, ""),
     PROXY_RETRY("Retry", Scope.CLUSTER, Preview.HELP, 1, ""),
     PROXY_UP("Set up the proxy", Scope.CLUSTER, Preview.HELP, 0, "--accept= --lan-domain=");

@@ -22,6 +22,9 @@ const PLACEHOLDERS = [
   { name: 'CONSTRAINT', label: 'Constraint', value: '' },
 ];
 
+/** A placeholder is a whole word, or the value of a label. */
+const PLACEHOLDER = /(?<=^|^io\.skep\.[\w.-]+=)[A-Z]+$/;
+
 /** @type {{commands: string[], fixes: Promise<Fix[]>} | undefined} */
 let batch;
 
@@ -55,7 +58,7 @@ export const mainHint = (hints) => hints.find((hint) => fixOf(hint)?.LosesData =
 /** @param {Api.Hint} hint */
 export function fixButton(hint) {
   const fix = fixOf(hint);
-  const fields = PLACEHOLDERS.filter(({ name }) => fix?.Commands.flat().includes(name));
+  const fields = PLACEHOLDERS.filter(({ name }) => fix?.Commands.flat().some((word) => PLACEHOLDER.exec(word)?.[0] === name));
   return fix && actionButtons([commandAction({
     label: `${fix.Label} ${fix.Subject === 'NODE' ? 'a node' : fix.Subject}`.trim(),
     confirmLabel: fix.Label,
@@ -65,6 +68,6 @@ export function fixButton(hint) {
     fields,
     validate: (values) => fields.filter(({ name }) => !values[name]).map(({ label }) => `This needs a ${label.toLowerCase()}.`).join(' '),
     intro: () => h('p', {}, capitalize(hint.Text)),
-    commands: (values) => fix.Commands.map((words) => words.map((word) => (Object.hasOwn(values, word) ? values[word] : word))),
+    commands: (values) => fix.Commands.map((words) => words.map((word) => word.replace(PLACEHOLDER, (name) => values[name] ?? name))),
   })]);
 }

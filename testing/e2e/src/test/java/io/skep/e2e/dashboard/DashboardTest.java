@@ -178,22 +178,12 @@ class DashboardTest {
     @Test
     @Order(4)
     void scalesUpdatesAndRollsBack() {
-        // Another write between the page's read and its update is a conflict, once.
-        browser.run("""
-                const send = window.fetch;
-                window.fetch = async (url, options) => {
-                  if (String(url).includes('/update')) {
-                    window.fetch = send;
-                    await send(url, options);
-                  }
-                  return send(url, options);
-                };""");
         browser.press("Scale");
         browser.type("x-1");
         browser.awaitText("Enter a whole number");
         browser.fill("Replicas", "3");
-        browser.awaitText("Adds 1 task.", "skep service scale shop_web=3");
-        confirm("Scale");
+        browser.awaitText("Would update shop_web:", "skep service scale shop_web=3");
+        confirmAndClose("Scale");
         browser.awaitText("3 of 3 tasks running");
 
         browser.press("Restart");
@@ -382,6 +372,16 @@ class DashboardTest {
         browser.press("Drain");
         browser.awaitText("Cannot move: 1 task sensor.1", "Data moved: 1 volume shop_data → " + manager.name());
         audit.check("drain");
+        // Another write between the page's read and its update is a conflict, once.
+        browser.run("""
+                const send = window.fetch;
+                window.fetch = async (url, options) => {
+                  if (String(url).includes('/update')) {
+                    window.fetch = send;
+                    await send(url, options);
+                  }
+                  return send(url, options);
+                };""");
         confirm("Drain");
         browser.awaitText(worker.name() + " drained");
         assertThat(swarm.node(manager, worker)).containsIgnoringCase("drain");

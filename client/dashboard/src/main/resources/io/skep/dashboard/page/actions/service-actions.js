@@ -1,6 +1,6 @@
 // The actions on services and stacks.
 
-import { call, get, isUnsupported, updateSpec } from '../lib/api.js';
+import { call, get, isUnsupported } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { plural, shellQuote, shortImage } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
@@ -28,33 +28,14 @@ export const invalidImage = (image) => !/^\S+$/.test(image) && 'Enter an image n
 const describe = (service, label, verb) => ({ label, subject: service.Spec.Name, permission: `service ${verb} ${service.ID}` });
 
 /**
- * @param {number} before
- * @param {number} after
- */
-function scalePreview(before, after) {
-  if (after === before) {
-    return `The service has ${plural(before, 'replica')} now.`;
-  }
-  return after > before
-    ? `Adds ${plural(after - before, 'task')}. A task stays pending until a node satisfies its constraints and reservations.`
-    : `Stops ${plural(before - after, 'task')}${after === 0 ? ', leaving none: the service will be unavailable' : ''}.`;
-}
-
-/**
  * @param {Api.Service} service
  * @param {number} current
- * @returns {Action}
  */
-const scale = (service, current) => ({
+const scale = (service, current) => commandAction({
   ...describe(service, 'Scale', 'update'),
   fields: [{ name: 'replicas', label: 'Replicas', value: String(current), attributes: { type: 'number', min: 0 } }],
   validate: ({ replicas }) => !/^\d{1,6}$/.test(replicas) && 'Enter a whole number from 0 to 999999.',
-  preview: ({ replicas }) => h('p', {}, scalePreview(current, Number(replicas))),
-  command: ({ replicas }) => `skep service scale ${service.Spec.Name}=${replicas}`,
-  run: async ({ replicas }) => {
-    await updateSpec(`services/${service.ID}`, (spec) => { spec.Mode = { Replicated: { Replicas: Number(replicas) } }; }, { registryAuthFrom: 'spec' });
-    return `Scaling ${service.Spec.Name} to ${replicas}.`;
-  },
+  commands: ({ replicas }) => [['service', 'scale', `${service.Spec.Name}=${replicas}`]],
 });
 
 /** @param {Api.Service} service */

@@ -3,7 +3,7 @@
 import { compareText } from '../lib/format.js';
 import { poll } from '../lib/query.js';
 import { cluster } from './cluster.js';
-import { stackOf } from './model.js';
+import { isJob, stackOf } from './model.js';
 
 /** @typedef {Api.Item<Api.Get<'apps'>>} AppSummary */
 
@@ -59,6 +59,14 @@ export function appNamed(keyOrName) {
  * @returns {import('../lib/query.js').Result<Api.Get<'stacks/NAME/history'>>}
  */
 export const appHistory = ({ key }) => poll(`skep/stacks/${encodeURIComponent(key)}/history`, { quick: true });
+
+/**
+ * Returns the services that could have an update policy, but have none. Setting one would run a job again.
+ * @param {App} app
+ */
+export const uncheckedServices = ({ services, summary }) => services.filter((service) => !isJob(service)
+  && /^[^@]+(:[^@/]+@.+)?$/.test(service.Spec.TaskTemplate.ContainerSpec?.Image ?? '') // A digest alone has no tag to follow.
+  && summary?.Images.every(({ ID }) => ID !== service.ID));
 
 /**
  * Selects the findings about an app, its services and its volumes.

@@ -1,6 +1,7 @@
 // Shows the verdicts of /skep/apps, for the list of apps and for an app's page.
 
 import { h } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
 import { appSummaries } from '../state/apps.js';
 import { stackStatus } from '../state/model.js';
 import { availabilityStatus } from './availability.js';
@@ -99,5 +100,7 @@ export function appVersions({ name, services, summary }) {
   }
   const lines = summary.Images.filter(newerVersion)
     .map((image) => h('div', {}, services.length > 1 && `${image.Name.replace(`${name}_`, '')}: `, newerVersion(image)));
-  return lines.length > 0 ? lines : quiet(summary.Images.length > 0 ? 'none' : 'not checked');
+  const unchecked = services.length - summary.Images.length;
+  const none = unchecked > 0 ? `none found, ${plural(unchecked, 'service')} not checked` : 'none';
+  return lines.length > 0 ? lines : quiet(summary.Images.length === 0 ? 'not checked' : none);
 }

@@ -1,12 +1,14 @@
 // The first tab of an app: its problems, its verdicts, its services and its availability.
 
+import { checkVersions } from '../actions/update-actions.js';
 import { h } from '../lib/dom.js';
 import { capitalize } from '../lib/format.js';
 import { appHistory, findingsOfApp } from '../state/apps.js';
 import { clusterStatus } from '../state/findings.js';
+import { actionButtons } from '../ui/action-dialog.js';
 import { appAudience, appBackup, appLinks, appSurvival, appVersions } from '../ui/app-facts.js';
 import { availabilityCard } from '../ui/availability.js';
-import { card, code, notice, properties, quiet, relativeTime } from '../ui/components.js';
+import { card, notice, properties, relativeTime } from '../ui/components.js';
 import { findingsList } from '../ui/findings-list.js';
 import { serviceTable } from '../ui/service-table.js';
 import { deploymentAuthor, deploymentChanges, deploymentResult } from '../ui/update-tables.js';
@@ -19,7 +21,7 @@ const summaryCard = (app) => card('Summary', properties([
   ['Reachable by', appAudience(app)],
   ['If its node fails', appSurvival(app)],
   ['Last backup', appBackup(app)],
-  ['Newer version', [appVersions(app), app.summary?.Images.length === 0 && quiet('; that needs the label ', code('io.skep.update=notify'))]],
+  ['Newer version', [appVersions(app), ' ', actionButtons([checkVersions(app)])]],
 ]));
 
 /** @param {Api.StackUpdate} update */

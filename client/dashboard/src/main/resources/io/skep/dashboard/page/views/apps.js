@@ -3,7 +3,7 @@
 import { isUnsupported } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { navigate, routeTo } from '../lib/route.js';
-import { allApps, appSummaries } from '../state/apps.js';
+import { allApps, appSummaries, uncheckedServices } from '../state/apps.js';
 import { cluster } from '../state/cluster.js';
 import { urgency } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
@@ -24,6 +24,12 @@ function deployButton() {
 }
 
 /**
+ * The app's page has the button that starts the checks.
+ * @param {import('../state/apps.js').App} app
+ */
+const versionsCell = (app) => [appVersions(app), uncheckedServices(app).length > 0 && h('div', {}, link('Set up checks', 'app', app.key))];
+
+/**
  * @param {import('../state/apps.js').App[]} apps
  * @param {string} whenEmpty
  */
@@ -41,7 +47,7 @@ function appTable(apps, whenEmpty) {
       hasVerdicts && { title: 'Reachable by', cell: appAudience, sortKey: (app) => app.summary?.Audience ?? '' },
       hasVerdicts && { title: 'If its node fails', cell: appSurvival, sortKey: (app) => app.summary?.SurvivalText ?? '' },
       hasVerdicts && { title: 'Last backup', cell: appBackup, sortKey: (app) => Date.parse(app.summary?.Backup.Time ?? '') || 0 },
-      hasVerdicts && { title: 'Newer version', cell: appVersions },
+      hasVerdicts && { title: 'Newer version', cell: versionsCell },
     ],
   });
 }

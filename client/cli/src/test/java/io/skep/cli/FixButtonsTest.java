@@ -37,8 +37,8 @@ class FixButtonsTest {
             + "|swarm (init|leave|unlock)|proxy acme|volume (export|import)|.* --with-registry-auth|registry up).*");
 
     /** The beginnings that another expression completes, and a pattern. */
-    private static final Pattern INCOMPLETE =
-            Pattern.compile("skep( 1| backup 1| service update| proxy retry| stack sync| volume (adopt( 1)?|release)|.*\\(.*)?");
+    private static final Pattern INCOMPLETE = Pattern.compile(
+            "skep( 1| backup 1| service update| proxy retry| stack sync| volume (adopt( 1)?|release)|.*\\(.*)?");
 
     private static final List<String> ASSEMBLED = List.of(
             "skep backup check",
@@ -64,7 +64,9 @@ class FixButtonsTest {
         SoftAssertions softly = new SoftAssertions();
         for (String hint : hints) {
             List<JsonView> fixes = fixes(hint.replaceAll("SIZE|DURATION", "5m").replace("CPUS", "1"));
-            softly.assertThat(fixes).as("the button for %s; see OfferedCommand", hint).hasSize(1);
+            softly.assertThat(fixes)
+                    .as("the button for %s; see OfferedCommand", hint)
+                    .hasSize(1);
             for (JsonView fix : fixes) {
                 List<String> words = fix.list("Commands").getFirst().strings();
                 softly.assertThatCode(() -> DashboardInterpreter.subcommand(words)
@@ -99,7 +101,8 @@ class FixButtonsTest {
             """)
     void aFixThatLosesDataNamesIt(String command, String data) throws InterruptedException {
         assertThat(fixes("skep " + command).getFirst().flag("LosesData")).isTrue();
-        assertThat(send("preview", Map.of("Commands", List.of(List.of(command.split(" ", -1))))).strings("Losses"))
+        assertThat(send("preview", Map.of("Commands", List.of(List.of(command.split(" ", -1)))))
+                        .strings("Losses"))
                 .singleElement()
                 .asString()
                 .contains(data);
@@ -109,7 +112,8 @@ class FixButtonsTest {
         Set<String> hints = new TreeSet<>();
         for (String group : List.of("cluster", "runtime", "server")) {
             try (Stream<Path> files = Files.walk(Path.of("../..", group))) {
-                for (Path file : files.filter(each -> each.toString().matches(".*/src/main/.*\\.java")).toList()) {
+                for (Path file : files.filter(each -> each.toString().matches(".*/src/main/.*\\.java"))
+                        .toList()) {
                     String source = Files.readString(file);
                     if (source.contains("skep ") && HAS_FIXES.matcher(source).find()) {
                         concatenations(source).stream()

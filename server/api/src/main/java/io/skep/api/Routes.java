@@ -111,7 +111,8 @@ public final class Routes {
         return of(engine, node, events, containers, new VerdictCache());
     }
 
-    static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, VerdictCache verdicts) {
+    static Router of(
+            EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, VerdictCache verdicts) {
         EngineProvider engineProvider = new EngineProvider(containers);
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
         Router router = of(engine, node, events, engineProvider, engineProvider, surveyor);
@@ -119,13 +120,16 @@ public final class Routes {
         new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
         addFilesAndHistory(
                 router,
-engine, node, verdicts, () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()));
+                engine,
+                node,
+                verdicts,
+                () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()));
         new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
         new RegistryAdminEndpoints(new ClusterProvider(node), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
         new WhyEndpoints(new ClusterProvider(node), UnaryOperator.identity(), (_, hint) -> hint).addTo(router);
-        StatusEndpoints status =
-                new StatusEndpoints(node, engine.hostname(), UnaryOperator.identity(), () -> true, (_, hint) -> hint, verdicts);
+        StatusEndpoints status = new StatusEndpoints(
+                node, engine.hostname(), UnaryOperator.identity(), () -> true, (_, hint) -> hint, verdicts);
         status.addTo(router);
         new AcknowledgementEndpoints(
                         new ClusterProvider(node),
@@ -170,7 +174,13 @@ engine, node, verdicts, () -> CallerPermissions.of(Access.getDefaultInstance(), 
         return of(engine, node, events, containers, caller, new VerdictCache());
     }
 
-    static Router of(EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, ApiCaller caller, VerdictCache verdicts) {
+    static Router of(
+            EngineInfo engine,
+            SwarmNode node,
+            EventBuffer events,
+            @Nullable Engine containers,
+            ApiCaller caller,
+            VerdictCache verdicts) {
         EngineProvider engineProvider = new EngineProvider(containers);
         BooleanSupplier isAdministrator =
                 () -> CallerPermissions.of(node.access(), caller).isAdministrator();
@@ -200,7 +210,9 @@ engine, node, verdicts, () -> CallerPermissions.of(Access.getDefaultInstance(), 
                 node,
                 engine.hostname(),
                 state -> AuthorizedView.of(state, CallerPermissions.of(node.access(), caller)),
-                isAdministrator, hints, verdicts);
+                isAdministrator,
+                hints,
+                verdicts);
         status.addTo(router);
         new AcknowledgementEndpoints(
                         new ClusterProvider(node),
@@ -238,7 +250,11 @@ engine, node, verdicts, () -> CallerPermissions.of(Access.getDefaultInstance(), 
 
     /** These endpoints need the whole state, and check the caller's permissions themselves. */
     private static void addFilesAndHistory(
-            Router router, EngineInfo engine, SwarmNode node, VerdictCache verdicts, Supplier<CallerPermissions> permissions) {
+            Router router,
+            EngineInfo engine,
+            SwarmNode node,
+            VerdictCache verdicts,
+            Supplier<CallerPermissions> permissions) {
         new UsageHistoryEndpoints(new ClusterProvider(node), permissions).addTo(router);
         new AppEndpoints(new ClusterProvider(node), permissions, verdicts).addTo(router);
         new AvailabilityEndpoints(new ClusterProvider(node), engine.dataRoot(), permissions).addTo(router);

@@ -199,7 +199,8 @@ final class ComposeFileReader {
         if (path.equals("~") || path.startsWith("~/") || path.startsWith("~\\")) {
             String home = variables.apply(variables.apply("HOME") != null ? "HOME" : "USERPROFILE");
             if (home == null) {
-                throw new IllegalArgumentException("failed to expand ~ in " + path + ": the variable HOME is not set; use a relative or absolute path");
+                throw new IllegalArgumentException("failed to expand ~ in " + path
+                        + ": the variable HOME is not set; use a relative or absolute path");
             }
             return home + path.substring(1);
         }

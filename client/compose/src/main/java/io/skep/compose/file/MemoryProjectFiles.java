@@ -38,7 +38,8 @@ public final class MemoryProjectFiles implements ProjectFiles {
     public byte[] read(String path) throws IOException {
         byte[] content = files.get(absolute(path));
         if (content == null) {
-            throw new IOException(describe(path) + " is not among the files that were given with the Compose file; add a file with that path");
+            throw new IOException(describe(path)
+                    + " is not among the files that were given with the Compose file; add a file with that path");
         }
         return Arrays.copyOf(content, Math.min(content.length, ComposeSource.BYTES_MAX + 1));
     }

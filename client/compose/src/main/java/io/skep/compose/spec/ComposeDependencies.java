@@ -42,7 +42,8 @@ final class ComposeDependencies {
                             .error(
                                     edge,
                                     scope.project().inactiveServices().contains(name)
-                                            ? "the profile of service " + name + " is not active; add it with --profile, or to COMPOSE_PROFILES in .env"
+                                            ? "the profile of service " + name
+                                                    + " is not active; add it with --profile, or to COMPOSE_PROFILES in .env"
                                             : "the stack has no service \"" + name + "\"");
                 } else if (edge.get("condition").text().equals(COMPLETED)) {
                     oneShot.add(name);

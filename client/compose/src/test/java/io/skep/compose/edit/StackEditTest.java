@@ -62,7 +62,8 @@ class StackEditTest {
                 """);
 
         assertThat(diagnostics.all())
-                .filteredOn(each -> each.severity() == Diagnostic.Severity.WARNING && each.key().contains("volumes"))
+                .filteredOn(each -> each.severity() == Diagnostic.Severity.WARNING
+                        && each.key().contains("volumes"))
                 .map(Diagnostic::message)
                 .satisfiesExactly(
                         first -> assertThat(first).endsWith("add a file with the path Routefile"),
@@ -79,7 +80,11 @@ class StackEditTest {
             """)
     void anErrorNamesAFixThatNeedsNoTerminal(String keys, String fix) {
         assertThatThrownBy(() -> paste("services: {web: {" + keys + "}}")).isInstanceOf(ComposeException.class);
-        assertThat(diagnostics.all()).map(Diagnostic::message).singleElement().asString().contains(fix);
+        assertThat(diagnostics.all())
+                .map(Diagnostic::message)
+                .singleElement()
+                .asString()
+                .contains(fix);
     }
 
     private void add(String path, StackFiles.Kind kind, String text) {

@@ -23,8 +23,10 @@ public final class VerdictCache {
 
     /** Judges the apps of which {@code visible}, the caller's view of the state, has all services. */
     public synchronized Verdicts of(ClusterState state, ClusterState visible, Instant now) {
-        Duration ageMax = state.volumes().values().stream().anyMatch(PeriodicCopies::hasCopy) ? PERIODIC_AGE_MAX : AGE_MAX;
-        if (!judgedState.refersTo(state) || Duration.between(judgedAt, now).abs().compareTo(ageMax) >= 0) {
+        Duration ageMax =
+                state.volumes().values().stream().anyMatch(PeriodicCopies::hasCopy) ? PERIODIC_AGE_MAX : AGE_MAX;
+        if (!judgedState.refersTo(state)
+                || Duration.between(judgedAt, now).abs().compareTo(ageMax) >= 0) {
             judged.clear();
             judgedState = new WeakReference<>(state);
             judgedAt = now;

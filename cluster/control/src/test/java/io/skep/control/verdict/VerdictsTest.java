@@ -22,7 +22,6 @@ import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
-import io.skep.store.Transaction;
 import io.skep.wire.BindSource;
 import io.skep.wire.Cluster;
 import io.skep.wire.Command;
@@ -45,7 +44,6 @@ import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeBackup;
 import io.skep.wire.VolumeHold;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
@@ -381,9 +379,11 @@ final class VerdictsTest {
         state().services().values().forEach(service -> restricted.put(Kind.SERVICE, service));
 
         AppVerdict first = cache.of(state(), state(), now).list().getFirst();
-        assertThat(cache.of(state(), restricted.state(), now).list().getFirst().reason()).isEmpty();
+        assertThat(cache.of(state(), restricted.state(), now).list().getFirst().reason())
+                .isEmpty();
         assertThat(cache.of(state(), ClusterState.empty(), now).list()).isEmpty();
-        assertThat(cache.of(state(), state(), now.plusSeconds(4)).list().getFirst()).isSameAs(first);
+        assertThat(cache.of(state(), state(), now.plusSeconds(4)).list().getFirst())
+                .isSameAs(first);
 
         confirm();
         assertThat(cache.of(state(), state(), now).list().getFirst().describe()).isEqualTo("survives");
@@ -396,7 +396,11 @@ final class VerdictsTest {
         Instant now = nodes.cluster.world.now();
         long loss = cache.of(state(), state(), now).list().getFirst().lossSeconds();
 
-        assertThat(cache.of(state(), state(), now.plusSeconds(1)).list().getFirst().lossSeconds()).isEqualTo(loss + 1);
+        assertThat(cache.of(state(), state(), now.plusSeconds(1))
+                        .list()
+                        .getFirst()
+                        .lossSeconds())
+                .isEqualTo(loss + 1);
     }
 
     private void deployShop() {

@@ -17,7 +17,8 @@ public final class AppEndpoints {
     private final VerdictCache verdicts;
 
     /** @param clusterProvider provides the whole cluster, because hidden objects can decide a verdict */
-    public AppEndpoints(ClusterProvider clusterProvider, Supplier<CallerPermissions> permissions, VerdictCache verdicts) {
+    public AppEndpoints(
+            ClusterProvider clusterProvider, Supplier<CallerPermissions> permissions, VerdictCache verdicts) {
         this.clusterProvider = clusterProvider;
         this.permissions = permissions;
         this.verdicts = verdicts;
@@ -27,7 +28,8 @@ public final class AppEndpoints {
         router.add(AppRoutes.LIST, _ -> {
             ClusterAccess cluster = clusterProvider.cluster();
             ClusterState state = cluster.lastKnownState();
-            return new AppSummaries(state, AvailabilityRunner.observes(cluster), cluster.now()).list(permissions.get(), verdicts);
+            return new AppSummaries(state, AvailabilityRunner.observes(cluster), cluster.now())
+                    .list(permissions.get(), verdicts);
         });
     }
 }

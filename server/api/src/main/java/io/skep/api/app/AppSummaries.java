@@ -48,7 +48,7 @@ final class AppSummaries {
         this.hasQuorum = hasQuorum;
         this.now = now;
         this.servicesByApp = ClusterApp.all(state).stream()
-.collect(Collectors.toMap(app -> subject(app.name(), app.isStack()), ClusterApp::services));
+                .collect(Collectors.toMap(app -> subject(app.name(), app.isStack()), ClusterApp::services));
         this.observations = AppObservations.of(state, now);
         this.exposure = Exposure.of(state);
         this.backups = new AppBackups(state, now);

@@ -76,7 +76,8 @@ public final class StatusEndpoints {
             String hostname,
             UnaryOperator<ClusterState> authorizedView,
             BooleanSupplier isAdministrator,
-            BiFunction<ClusterState, Hint, Hint> callerHints, VerdictCache verdictCache) {
+            BiFunction<ClusterState, Hint, Hint> callerHints,
+            VerdictCache verdictCache) {
         this.node = node;
         this.hostname = hostname;
         this.authorizedView = authorizedView;

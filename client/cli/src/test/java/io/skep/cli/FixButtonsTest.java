@@ -38,7 +38,7 @@ class FixButtonsTest {
 
     /** The beginnings that another expression completes, and a pattern. */
     private static final Pattern INCOMPLETE = Pattern.compile(
-            "skep( 1| backup 1| service update| proxy retry| stack sync| volume (adopt( 1)?|release)|.*\\(.*)?");
+            "skep( 1| backup 1| service update( 1 1)?| proxy retry| stack sync| volume (adopt( 1)?|release)|.*\\(.*)?");
 
     private static final List<String> ASSEMBLED = List.of(
             "skep backup check",
@@ -63,7 +63,9 @@ class FixButtonsTest {
 
         SoftAssertions softly = new SoftAssertions();
         for (String hint : hints) {
-            List<JsonView> fixes = fixes(hint.replaceAll("SIZE|DURATION", "5m").replace("CPUS", "1"));
+            List<JsonView> fixes = fixes(hint.replaceAll("SIZE|DURATION", "5m")
+                    .replace("CPUS", "1")
+                    .replace("--at 1", "--at 2026-03-01T03:00:00Z"));
             softly.assertThat(fixes)
                     .as("the button for %s; see OfferedCommand", hint)
                     .hasSize(1);

@@ -99,7 +99,7 @@ class StackEditTest {
         }
         daemon.respond("/skep/features", "{Level: 7}");
         daemon.respond("/skep/volume-policy", "{}");
-        daemon.respond("/skep/volumes", "{}");
+        daemon.respond("/skep/data", "{}");
         daemon.respond("/skep/stacks/check", "{Services: [{}]}");
         StackFiles project = new StackFiles(
                 StackFiles.Origin.NONE, files, List.of("compose.yaml"), List.of(), List.of(), List.of(), List.of());

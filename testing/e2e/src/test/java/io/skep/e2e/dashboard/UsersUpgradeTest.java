@@ -61,7 +61,11 @@ class UsersUpgradeTest {
             Await.untilSucceeds(() -> skep("user ls"));
             assertThat(rights()).isEqualTo(before);
             cluster.awaitResponse(manager.address(), NOTES, "remote-user: dora", token);
-            cluster.awaitResponse(manager.address(), PasskeyLogin.ORIGIN + "/login.html", "<title>Log in");
+            // HAProxy can retry a first request until the dashboard listens, and mark it down meanwhile.
+            // A second request passes only once the health check has.
+            for (int request = 0; request < 2; request++) {
+                cluster.awaitResponse(manager.address(), PasskeyLogin.ORIGIN + "/login.html", "<title>Log in");
+            }
             ben.open(PasskeyLogin.ORIGIN);
             ben.awaitText("as dashboard:ben (viewer)");
 

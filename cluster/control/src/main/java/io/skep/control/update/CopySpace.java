@@ -134,7 +134,7 @@ final class CopySpace {
         StackHistory history = new StackHistory(state, update.getStack());
         if (history.last(each -> !each.getKeptSuffix().isEmpty() || KeptCopies.exists(each))
                 .isPresent()) {
-            update.addNotes("the copies that may give way do not free enough space on " + node() + "; \""
+            update.addNotes("the copies that may be deleted do not free enough space on " + node() + "; \""
                     + history.command() + "\" lists what is kept");
         }
     }
@@ -144,7 +144,7 @@ final class CopySpace {
         return candidates(work.getImagesCount() > 0);
     }
 
-    /** Returns the deployments whose data may give way, in that order. */
+    /** Returns the deployments whose data may be deleted, in that order. */
     private List<StackUpdate> candidates(boolean keepLast) {
         List<StackUpdate> candidates = new ArrayList<>();
         Map<String, List<StackUpdate>> copies = state.stackUpdates().values().stream()

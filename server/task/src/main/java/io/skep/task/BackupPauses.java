@@ -93,7 +93,7 @@ final class BackupPauses {
                 }
                 if (running) {
                     Files.write(directory.resolve(container.id()), new byte[0]);
-                    uninterruptibly(container::pause);
+                    uninterruptibly(lacksLease.test(container.id()) ? container::pause : container::pauseBriefly);
                 }
             }
             done = true;

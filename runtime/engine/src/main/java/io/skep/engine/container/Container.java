@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -91,6 +92,7 @@ public final class Container implements CommitSource {
      */
     private final ReentrantReadWriteLock freezeLock = new ReentrantReadWriteLock();
 
+    private volatile CountDownLatch briefPause = new CountDownLatch(0);
     private volatile ContainerRecord record;
     private volatile @Nullable ContainerRun run;
     private @Nullable HealthMonitor health;
@@ -758,7 +760,16 @@ public final class Container implements CommitSource {
         return EngineException.conflict("container " + id() + " is not running");
     }
 
+    /** Pauses for work that the user did not start, such as a backup. An exec process then waits instead of failing. */
+    public void pauseBriefly() {
+        pause(true);
+    }
+
     public void pause() {
+        pause(false);
+    }
+
+    private void pause(boolean brief) {
         freezeLock.writeLock().lock();
         lock.lock();
         try {
@@ -771,6 +782,7 @@ public final class Container implements CommitSource {
             } catch (EngineException e) {
                 throw hasExited() ? notRunningFailure() : e;
             }
+            briefPause = new CountDownLatch(brief ? 1 : 0);
             updateState(state -> state.setStatus(ContainerStatus.PAUSED));
         } finally {
             lock.unlock();
@@ -1049,10 +1061,16 @@ public final class Container implements CommitSource {
 
     // ---- exec
 
+    /** Throws if the container's state does not allow an exec process, once a brief pause has ended. */
+    void awaitExecAllowed() {
+        startExec(() -> {});
+    }
+
     /** Runs the start of an exec process if the container's state allows it. A pause waits for it. */
     void startExec(Runnable start) {
         freezeLock.readLock().lock();
         try {
+            awaitBriefPause();
             requireExecAllowed();
             start.run();
         } finally {
@@ -1060,8 +1078,18 @@ public final class Container implements CommitSource {
         }
     }
 
-    /** Throws if the container's state does not allow an exec process. */
-    void requireExecAllowed() {
+    private void awaitBriefPause() {
+        try {
+            if (!briefPause.await(1, TimeUnit.MINUTES)) {
+                throw EngineException.conflict(
+                        "Container " + id() + " is paused for a backup or copy of its data; retry when that has ended");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void requireExecAllowed() {
         switch (status()) {
             case RUNNING -> {}
             case PAUSED ->
@@ -1273,6 +1301,9 @@ public final class Container implements CommitSource {
             LOG.error("container {}: failed to save record: {}", changed.getName(), e.getMessage());
         }
         record = changed;
+        if (status() != ContainerStatus.PAUSED) {
+            briefPause.countDown();
+        }
     }
 
     public boolean isBuildStep() {

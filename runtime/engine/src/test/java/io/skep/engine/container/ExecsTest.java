@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -305,6 +306,31 @@ final class ExecsTest {
                 .isInstanceOfSatisfying(
                         EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CONFLICT))
                 .hasMessage("container " + container.id() + " is not running");
+    }
+
+    @Test
+    void waitsForTheEndOfABriefPause() throws Exception {
+        Exec early = engine.instance.execs.create(container, command("true").build());
+        container.pauseBriefly();
+        FutureTask<Integer> started = startAndAwaitBlocked(() -> early);
+        FutureTask<Integer> created = startAndAwaitBlocked(() -> engine.instance.execs.create(
+                container, command("sh", "-c", "exit 1").build()));
+        container.unpause();
+        assertThat(started.get(60, TimeUnit.SECONDS)).isEqualTo(0);
+        assertThat(created.get(60, TimeUnit.SECONDS)).isEqualTo(1);
+    }
+
+    private static FutureTask<Integer> startAndAwaitBlocked(Supplier<Exec> process) {
+        FutureTask<Integer> exit = new FutureTask<>(() -> {
+            Exec exec = process.get();
+            exec.start(0, 0);
+            return exec.exit().get();
+        });
+        Thread thread = Thread.startVirtualThread(exit);
+        while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+        return exit;
     }
 
     @Test

@@ -124,8 +124,9 @@ class BackupContentTest {
         var run = CompletableFuture.supplyAsync(() -> host.skep("backup", "run", "shop_data"));
 
         Await.untilPrints(() -> host.skep("status"), "is paused for a backup");
-        assertThat(run.join().expectFailure()).contains("made no progress for 40 s");
+        // It waits for the end of the pause.
         inTask("true");
+        assertThat(run.join().expectFailure()).contains("made no progress for 40 s");
         Files.delete(stall);
     }
 

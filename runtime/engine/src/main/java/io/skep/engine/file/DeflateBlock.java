@@ -1,7 +1,9 @@
 package io.skep.engine.file;
 
+import io.skep.linux.NativeDeflate;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Optional;
 import java.util.zip.Deflater;
 
 /**
@@ -48,8 +50,13 @@ final class DeflateBlock {
         return inputBytes == INPUT_BYTES;
     }
 
-    void compress() {
-        boolean shrinks = !isFull() || sampleShrinks();
+    /** Compresses with zlib, unless there is a faster library and the block is full. */
+    void compress(Optional<NativeDeflate> faster) {
+        boolean shrinks = !isFull() || sampleShrinks(faster);
+        if (shrinks && isFull() && faster.isPresent()) {
+            outputBytes = faster.get().compress(input, output);
+            return;
+        }
         try (Deflater deflater = new Deflater(shrinks ? LEVEL : Deflater.NO_COMPRESSION, true)) {
             if (shrinks) {
                 deflater.setDictionary(window);
@@ -59,14 +66,18 @@ final class DeflateBlock {
         }
     }
 
-    private boolean sampleShrinks() {
+    private boolean sampleShrinks(Optional<NativeDeflate> faster) {
         byte[] sample = new byte[SAMPLES * SAMPLE_BYTES];
         for (int i = 0; i < SAMPLES; i++) {
             System.arraycopy(input, i * (INPUT_BYTES / SAMPLES), sample, i * SAMPLE_BYTES, SAMPLE_BYTES);
         }
+        double worthwhile = WORTHWHILE_RATIO * sample.length;
+        if (faster.isPresent()) {
+            return faster.get().compress(sample, new byte[sample.length + OVERHEAD_BYTES_MAX]) <= worthwhile;
+        }
         try (Deflater deflater = new Deflater(Deflater.BEST_SPEED, true)) {
             deflater.setInput(sample);
-            return drain(deflater) <= WORTHWHILE_RATIO * sample.length;
+            return drain(deflater) <= worthwhile;
         }
     }
 

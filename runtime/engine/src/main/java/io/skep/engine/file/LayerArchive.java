@@ -1,6 +1,7 @@
 package io.skep.engine.file;
 
 import io.skep.common.Digests;
+import io.skep.linux.NativeDeflate;
 import io.skep.linux.NativeSha256;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
+import java.util.Optional;
 
 /**
  * Creates an image layer from the upper directory of an overlay. The cost is proportional to the changes, whereas
@@ -27,10 +29,15 @@ public final class LayerArchive {
         return archive(upper, OutputStream.nullOutputStream());
     }
 
-    /** Writes a compressed layer without closing the stream, and returns its {@link #diffId}. */
-    public static String write(Path upper, OutputStream out) throws IOException {
+    /**
+     * Writes a compressed layer without closing the stream, and returns its {@link #diffId}.
+     *
+     * @param reproducible whether other hosts must produce the same compressed bytes
+     */
+    public static String write(Path upper, OutputStream out, boolean reproducible) throws IOException {
         int threads = Math.min(Runtime.getRuntime().availableProcessors(), THREADS_MAX);
-        try (ParallelGzip gzip = new ParallelGzip(out, threads)) {
+        try (ParallelGzip gzip =
+                new ParallelGzip(out, threads, reproducible ? Optional.empty() : NativeDeflate.find())) {
             String diffId = archive(upper, gzip);
             gzip.finish();
             return diffId;

@@ -1,5 +1,6 @@
 package io.skep.engine.file;
 
+import io.skep.linux.NativeDeflate;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
@@ -7,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -15,8 +17,8 @@ import java.util.concurrent.Future;
 import java.util.zip.CRC32;
 
 /**
- * A gzip stream that compresses and writes its blocks on other threads, as pigz does. The result is one gzip member,
- * and depends only on the input. Not thread-safe.
+ * A gzip stream that compresses and writes its blocks on other threads, as pigz does. The result is one gzip member.
+ * With zlib, it depends only on the input. Not thread-safe.
  */
 final class ParallelGzip extends OutputStream {
     private static final byte[] HEADER = {0x1f, (byte) 0x8b, 8, 0, 0, 0, 0, 0, 0, (byte) 0xff};
@@ -25,6 +27,7 @@ final class ParallelGzip extends OutputStream {
 
     private final OutputStream out;
     private final int threads;
+    private final Optional<NativeDeflate> faster;
     private final ExecutorService workers;
     private final Deque<Submitted> submitted = new ArrayDeque<>();
     private final CRC32 checksum = new CRC32();
@@ -34,9 +37,10 @@ final class ParallelGzip extends OutputStream {
     private record Submitted(DeflateBlock block, Future<?> written) {}
 
     /** Starts a stream. {@code out} is used by one thread at a time, and is not closed. */
-    ParallelGzip(OutputStream out, int threads) throws IOException {
+    ParallelGzip(OutputStream out, int threads, Optional<NativeDeflate> faster) throws IOException {
         this.out = out;
         this.threads = threads;
+        this.faster = faster;
         // Native compression would block the carriers of virtual threads.
         this.workers = Executors.newFixedThreadPool(
                 threads, Thread.ofPlatform().daemon().name("build-gzip-", 0).factory());
@@ -86,7 +90,7 @@ final class ParallelGzip extends OutputStream {
     }
 
     private void write(DeflateBlock block, Future<?> previous) throws IOException {
-        block.compress();
+        block.compress(faster);
         await(previous);
         block.writeTo(out);
     }

@@ -152,7 +152,7 @@ final class StepLayers {
     private Tree compress(Tree on, Path upper) throws IOException, InterruptedException {
         String[] diffId = {""};
         ContentStore.StoredBlob stored = contents.write("build-" + UUID.randomUUID(), lease, out -> {
-            diffId[0] = LayerArchive.write(upper, out);
+            diffId[0] = LayerArchive.write(upper, out, latest != null);
             return Map.of(LayerStore.UNCOMPRESSED, diffId[0]);
         });
         return on.with(new ContentDescriptor(COMPRESSED, stored.digest(), stored.size()), diffId[0]);

@@ -2,12 +2,15 @@ package io.skep.engine.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.skep.linux.NativeDeflate;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.GZIPInputStream;
@@ -43,6 +46,29 @@ final class ParallelGzipTest {
         assertThat(compressed.length).isLessThan(size + size / 1000);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {BLOCK, BLOCK + 1, 20 * BLOCK, 20 * BLOCK + 77})
+    void joinsBlocksFromIsalAndZlib(int size) throws IOException {
+        assumeTrue(NativeDeflate.find().isPresent(), "ISA-L is not installed");
+        byte[] data = mixed(size);
+
+        byte[] compressed = compress(data, 4, 100_003, NativeDeflate.find());
+
+        assertThat(decompress(compressed)).isEqualTo(data);
+        assertThat(compressed).hasSizeLessThan(size * 2 / 3).isNotEqualTo(compress(data, 4, BLOCK));
+    }
+
+    @Test
+    void isalStoresABlockOfWhichOnlyTheSampleShrinks() throws IOException {
+        assumeTrue(NativeDeflate.find().isPresent(), "ISA-L is not installed");
+        byte[] data = new byte[2 * BLOCK];
+        new Random(1).nextBytes(data);
+        // Too far apart for a match within the block.
+        System.arraycopy(data, 0, data, BLOCK / 2, 512);
+
+        assertThat(decompress(compress(data, 2, BLOCK, NativeDeflate.find()))).isEqualTo(data);
+    }
+
     @Test
     void compressesAgainRightAfterRandomData() throws IOException {
         byte[] data = new byte[12 * BLOCK];
@@ -71,7 +97,7 @@ final class ParallelGzipTest {
         };
 
         assertThatThrownBy(() -> {
-                    try (ParallelGzip gzip = new ParallelGzip(full, 4)) {
+                    try (ParallelGzip gzip = new ParallelGzip(full, 4, Optional.empty())) {
                         gzip.write(mixed(blocks * BLOCK));
                         gzip.finish();
                     }
@@ -94,8 +120,13 @@ final class ParallelGzipTest {
     }
 
     private static byte[] compress(byte[] data, int threads, int writeBytes) throws IOException {
+        return compress(data, threads, writeBytes, Optional.empty());
+    }
+
+    private static byte[] compress(byte[] data, int threads, int writeBytes, Optional<NativeDeflate> faster)
+            throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        try (ParallelGzip gzip = new ParallelGzip(out, threads)) {
+        try (ParallelGzip gzip = new ParallelGzip(out, threads, faster)) {
             for (int offset = 0; offset < data.length; offset += writeBytes) {
                 gzip.write(data, offset, Math.min(writeBytes, data.length - offset));
             }

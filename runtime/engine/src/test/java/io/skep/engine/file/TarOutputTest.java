@@ -52,7 +52,7 @@ class TarOutputTest {
         Files.write(upper.resolve("file"), content);
 
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        String diffId = LayerArchive.write(upper, out);
+        String diffId = LayerArchive.write(upper, out, false);
 
         byte[] packed = out.toByteArray();
         byte[] plain = new GZIPInputStream(new ByteArrayInputStream(packed)).readAllBytes();

@@ -13,6 +13,7 @@ import io.skep.store.Event;
 import io.skep.store.Transaction;
 import io.skep.wire.Command;
 import io.skep.wire.CommandResult;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,8 +45,11 @@ public final class ControlLoop {
      */
     public static final int CHANGES_PER_LOOP_MAX = 400;
 
-    /** The limit in a step with a user's command, whose response waits for the step's whole log entry. */
-    static final int CHANGES_BESIDE_COMMAND_MAX = 200;
+    /** The limit while users send commands. Each response waits for the current step, and then for its own. */
+    static final int CHANGES_BESIDE_COMMAND_MAX = 50;
+
+    /** Commands come in bursts, as in the deployment of a stack. */
+    static final Duration NEXT_COMMAND_WITHIN = Duration.ofMillis(250);
 
     /**
      * The maximum number of rounds per step. If the loops have not converged by then, the next step follows at once.
@@ -56,6 +60,7 @@ public final class ControlLoop {
 
     private final Handler handler;
     private final List<Loop> loops;
+    private Instant shortStepsUntil = Instant.MIN;
 
     /**
      * The result of a command, or its error.
@@ -147,8 +152,10 @@ public final class ControlLoop {
         for (Command command : commands) {
             outcomes.add(run(transaction, now, command));
         }
-        int changesMax =
-                commands.stream().anyMatch(ControlLoop::isFromUser) ? CHANGES_BESIDE_COMMAND_MAX : CHANGES_PER_LOOP_MAX;
+        if (commands.stream().anyMatch(ControlLoop::isFromUser)) {
+            shortStepsUntil = now.plus(NEXT_COMMAND_WITHIN);
+        }
+        int changesMax = now.isBefore(shortStepsUntil) ? CHANGES_BESIDE_COMMAND_MAX : CHANGES_PER_LOOP_MAX;
         return new Step(outcomes, runUntilStable(transaction, now, changesMax) ? earliestWake() : now);
     }
 

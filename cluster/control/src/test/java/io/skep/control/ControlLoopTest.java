@@ -174,7 +174,7 @@ class ControlLoopTest {
     }
 
     @Test
-    void stepWithACommandLeavesMostBulkWorkToTheNext() {
+    void stepsAreShortWhileAnotherCommandIsLikely() {
         Recorder busy = new Recorder() {
             private int made;
 
@@ -194,6 +194,14 @@ class ControlLoopTest {
                 .isEqualTo(NOW);
 
         assertThat(transaction.events()).hasSize(1 + ControlLoop.CHANGES_BESIDE_COMMAND_MAX);
+
+        Instant end = NOW.plus(ControlLoop.NEXT_COMMAND_WITHIN);
+        Transaction soon = new Transaction(transaction.commit(), end.minusMillis(1));
+        var _ = loop.step(soon, end.minusMillis(1), List.of());
+        assertThat(soon.events()).hasSize(ControlLoop.CHANGES_BESIDE_COMMAND_MAX);
+        Transaction later = new Transaction(soon.commit(), end);
+        var _ = loop.step(later, end, List.of());
+        assertThat(later.events()).hasSize(ControlLoop.CHANGES_PER_LOOP_MAX);
     }
 
     private CommandResult makeSecret(Transaction transaction, Instant now, Command command) {

@@ -5,11 +5,17 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The files that are mapped into this process: the JVM, its libraries and the AOT cache. */
 public final class MappedFiles {
     private static final int MADV_DONTNEED = 4;
     private static final int HEXADECIMAL = 16;
+
+    /** Lines of /proc/self/maps. They are found once, because reading smaps takes about 10 ms. */
+    private static @Nullable Set<String> unmodified;
 
     private MappedFiles() {}
 
@@ -17,7 +23,20 @@ public final class MappedFiles {
      * Unmaps the pages of read-only files, most of which were needed only for the start. They stay in the page cache,
      * and are mapped again on use; under memory pressure the kernel reclaims them before pages that are in use.
      */
-    public static void releaseReadOnlyPages() throws IOException {
+    public static synchronized void releaseReadOnlyPages() throws IOException {
+        if (unmodified == null) {
+            unmodified = findUnmodified();
+        }
+        // A Java agent can make a mapping writable later.
+        for (String mapping : Files.readAllLines(Path.of("/proc/self/maps"), StandardCharsets.ISO_8859_1)) {
+            if (unmodified.contains(mapping)) {
+                release(mapping);
+            }
+        }
+    }
+
+    private static Set<String> findUnmodified() throws IOException {
+        Set<String> found = new HashSet<>();
         try (BufferedReader lines = Files.newBufferedReader(Path.of("/proc/self/smaps"), StandardCharsets.ISO_8859_1)) {
             String mapping = "";
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -25,10 +44,11 @@ public final class MappedFiles {
                     mapping = line;
                 } else if (line.startsWith("Anonymous:") && line.endsWith(" 0 kB") && isReadOnlyProgram(mapping)) {
                     // Relocated pages count as anonymous. They differ from the file, and must not be dropped.
-                    release(mapping);
+                    found.add(mapping);
                 }
             }
         }
+        return found;
     }
 
     /**

@@ -58,7 +58,8 @@ final class ReachabilityMonitor implements AutoCloseable {
         setTargets(wanted);
         if (!runs && !hosts.isEmpty()) {
             runs = true;
-            var _ = Thread.ofVirtual().name("silent-hosts").start(this::run);
+            // Each sleep of a virtual thread would wake two others, which costs as much as the pings.
+            var _ = Thread.ofPlatform().daemon().name("silent-hosts").start(this::run);
         }
     }
 

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -36,23 +37,26 @@ public final class ContentHasher {
     /** Identifies a version of a file by metadata that the kernel updates on every write. */
     private record Version(long fileSystem, long inode, long sizeBytes, long changedNanos) {}
 
-    private final MessageDigest digest = Digests.sha256();
+    private final OrderedDigest digest;
     private final byte[] chunk = new byte[CHUNK_BYTES];
     private final boolean withOwners;
 
-    private ContentHasher(boolean withOwners) {
+    private ContentHasher(OrderedDigest digest, boolean withOwners) {
+        this.digest = digest;
         this.withOwners = withOwners;
     }
 
     /** Returns the digest of the sources, including file owners if {@code withOwners} is set. */
     public static byte[] digest(CopySources files, List<Source> sources, boolean withOwners) throws IOException {
-        ContentHasher all = new ContentHasher(withOwners);
-        for (Source source : sources) {
-            String name = source.status().isDirectory() ? "/" : source.baseName();
-            all.add(source.targetPath().isEmpty() ? name : source.targetPath(), source.path(), source.status());
-            files.walk(source, (file, path, status) -> all.add(path, file, status));
+        try (OrderedDigest digest = new OrderedDigest()) {
+            ContentHasher all = new ContentHasher(digest, withOwners);
+            for (Source source : sources) {
+                String name = source.status().isDirectory() ? "/" : source.baseName();
+                all.add(source.targetPath().isEmpty() ? name : source.targetPath(), source.path(), source.status());
+                files.walk(source, (file, path, status) -> all.add(path, file, status));
+            }
+            return digest.finish();
         }
-        return all.digest.digest();
     }
 
     /**
@@ -78,14 +82,18 @@ public final class ContentHasher {
             text(Long.toString(status.sizeBytes()));
             Version version =
                     new Version(status.fileSystem(), status.inode(), status.sizeBytes(), status.changedNanos());
-            digest.update((status.sizeBytes() < LARGE_BYTES ? SMALL : LARGE)
-                    .get(version, () -> contents(file, status.mode())));
+            if (status.sizeBytes() < LARGE_BYTES) {
+                digest.add(SMALL.get(version, () -> contents(file, status.mode(), chunk)));
+            } else {
+                digest.addInBackground(
+                        () -> LARGE.get(version, () -> contents(file, status.mode(), new byte[CHUNK_BYTES])));
+            }
         } else {
             text(Long.toString(status.device()));
         }
     }
 
-    private byte[] contents(Path file, int mode) throws IOException {
+    private static byte[] contents(Path file, int mode, byte[] chunk) throws IOException {
         MessageDigest own = NativeSha256.find().orElseGet(Digests::sha256);
         try (InputStream in = Files.newInputStream(file)) {
             int length;
@@ -99,8 +107,8 @@ public final class ContentHasher {
         return own.digest();
     }
 
-    private void text(String text) {
-        digest.update(FileNames.encode(text));
-        digest.update((byte) 0);
+    private void text(String text) throws IOException {
+        byte[] bytes = FileNames.encode(text);
+        digest.add(Arrays.copyOf(bytes, bytes.length + 1));
     }
 }

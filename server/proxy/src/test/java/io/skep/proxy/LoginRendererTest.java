@@ -242,13 +242,17 @@ class LoginRendererTest {
             assertThat(List.of(
                             curl("a", "/manifest.json", manifest, "--interface", "127.0.0.2"),
                             curl("a", "/manifest.json", manifest, "-XDELETE"),
-                            curl("a", "/manifest.json", manifest, "-XGET", "-dbody"),
                             curl("a", "/manifest.json"),
                             curl("tv", "/manifest.json", manifest),
                             curl("a", "/secret.json", manifest),
                             curl("a", "/secret;manifest.json", manifest),
                             curl("a", "/backup/manifest.json", manifest)))
                     .allSatisfy(response -> assertThat(response).startsWith("HTTP/2 401"));
+            // HAProxy resets an HTTP/2 stream that it answers before the body arrives, and curl then drops the
+            // response.
+            assertThat(curl("a", "/manifest.json", manifest, "--http1.1")).contains("start_url");
+            assertThat(curl("a", "/manifest.json", manifest, "--http1.1", "-XGET", "-dbody"))
+                    .startsWith("HTTP/1.1 401");
         } finally {
             app.stop(0);
         }

@@ -218,7 +218,7 @@ class RouteOptionsTest {
         assertThat(redirected("https://nas.home", "HTTP://nas.home:" + plain + "?a"))
                 .isEqualTo("https://nas.home/?a");
         assertThat(redirected("https://all.home/nas", "http://" + own + "/a")).isEqualTo("https://all.home/nas/a");
-        assertThat(curl("https://nas.home/a", "-dform", "-HTo: http://" + own + "/a", "-w%{redirect_url}"))
+        assertThat(curl("https://nas.home/a", "--http1.1", "-dform", "-HTo: http://" + own + "/a", "-w%{redirect_url}"))
                 .isEqualTo("https://nas.home/a");
         for (String other : List.of("http://127.0.0.1:1/a", "https://login.test/?to=http://" + own)) {
             assertThat(redirected("https://nas.home", other)).isEqualTo(other);

@@ -272,7 +272,7 @@ class FilesAndUsageTest {
             browser.press("Restore");
             browser.awaitText("skep volume restore shop_data --path /photos/2026 --at 2");
             browser.press("Restore");
-            browser.awaitText("The former version is in volume shop_data.replaced-");
+            browser.awaitText("The old data is in volume shop_data.replaced-");
 
             List.of("Cluster", "Services", "Usage history").forEach(browser::press);
             browser.awaitText("shop_app removed");

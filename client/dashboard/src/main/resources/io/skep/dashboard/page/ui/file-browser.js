@@ -47,7 +47,7 @@ const restore = ({ volume, path, at }) => ({
       result.KeptHostPath && `${result.KeptHostPath} on node ${result.Node}`,
       result.Replaced && `/${result.Replaced}, where the app can see it`,
     ].find(Boolean);
-    return `Restored ${path}.${former ? ` The former version is ${former}.` : ''}`;
+    return `Restored ${path}.${former ? ` The old data is ${former}.` : ''}`;
   },
 });
 

@@ -77,7 +77,11 @@ class UsersUpgradeTest {
             Await.untilMatches(
                     "the token's use is listed",
                     Duration.ofMinutes(2),
-                    () -> skep("user ls").lines(),
+                    () -> {
+                        // The first request may have met the configuration of 0.4.0, which records no use.
+                        cluster.awaitResponse(manager.address(), NOTES, "remote-user: dora", token);
+                        return skep("user ls").lines();
+                    },
                     lines -> lines.stream().anyMatch(line -> line.matches(".* dora +token .* ago")));
         }
     }

@@ -7,6 +7,7 @@ import io.skep.store.ClusterState;
 import io.skep.wire.BackupOrigin;
 import io.skep.wire.BackupReview;
 import io.skep.wire.BackupVerdict;
+import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.RejectedData;
 import io.skep.wire.Service;
@@ -125,12 +126,13 @@ public final class BackupRecords {
     }
 
     /**
-     * Records that a rollback has replaced the data, and asks for a backup, so that the latest one is not rejected.
+     * Records that a rollback has replaced the data. A volume with scheduled backups gets another one, so that its
+     * latest is not rejected; without a schedule, only the user starts backups.
      *
      * @param volume with the generation that the rollback begins
      * @param undone the deployment whose copy was put back
      */
-    public static VolumeRecord rolledBack(VolumeRecord volume, StackUpdate undone, Instant now) {
+    public static VolumeRecord rolledBack(ClusterState state, VolumeRecord volume, StackUpdate undone, Instant now) {
         VolumeRecord.Builder next = volume.toBuilder();
         BackupReview.Builder review = next.getBackupReviewBuilder().clearRestoredSnapshot();
         review.addRejected(RejectedData.newBuilder()
@@ -140,7 +142,14 @@ public final class BackupRecords {
         if (review.getRejectedCount() > REJECTIONS_MAX) {
             review.removeRejected(0);
         }
-        return due(next.build(), now);
+        return hasSchedule(state, volume) ? due(next.build(), now) : next.build();
+    }
+
+    private static boolean hasSchedule(ClusterState state, VolumeRecord volume) {
+        Cluster cluster = state.cluster();
+        return cluster != null
+                && cluster.getBackups().getSettings().getIntervalSeconds() > 0
+                && new BackupLabels(state).isScheduled(volume);
     }
 
     /** Asks for a backup as soon as the volume is free. */

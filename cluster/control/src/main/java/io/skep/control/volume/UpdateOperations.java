@@ -195,8 +195,8 @@ public final class UpdateOperations {
         if (undone == null || before == null) {
             return;
         }
-        VolumeRecord after =
-                BackupRecords.rolledBack(Replicas.nextGeneration(state, before, before.getNodeId()), undone, now);
+        VolumeRecord after = BackupRecords.rolledBack(
+                state, Replicas.nextGeneration(state, before, before.getNodeId()), undone, now);
         Replicas.putMoved(transaction, before, after);
         if (VolumeRecords.isMoving(after)) {
             // The move has waited for the rollback, and takes the restored data.

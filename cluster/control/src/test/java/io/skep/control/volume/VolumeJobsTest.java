@@ -17,6 +17,7 @@ import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.BackupRepository;
+import io.skep.wire.BackupReview;
 import io.skep.wire.BackupSettings;
 import io.skep.wire.ClusterBackups;
 import io.skep.wire.Command;
@@ -26,6 +27,7 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
+import io.skep.wire.StackUpdate;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
@@ -221,6 +223,27 @@ final class VolumeJobsTest {
         report(operation("a"), outcome);
         cluster.advance(Duration.ofSeconds(20));
         return volume().getBackupReview().hasDueSince();
+    }
+
+    @Test
+    void aRollbackAsksForABackupOnlyIfTheVolumeHasScheduledOnes() {
+        assertThat(isDueAfterRollback()).isFalse();
+
+        BackupSettings settings =
+                Objects.requireNonNull(cluster.state().cluster()).getBackups().getSettings();
+        run(command(UpdateBackups.newBuilder().setSettings(settings.toBuilder().setIntervalSeconds(86_400))));
+        assertThat(isDueAfterRollback()).isTrue();
+
+        label(SkepLabel.BACKUP.key(), "off");
+        assertThat(isDueAfterRollback()).isFalse();
+    }
+
+    private boolean isDueAfterRollback() {
+        BackupReview review = BackupRecords.rolledBack(
+                        cluster.state(), volume(), StackUpdate.getDefaultInstance(), Instant.EPOCH)
+                .getBackupReview();
+        assertThat(review.getRejectedList()).hasSize(1);
+        return review.hasDueSince();
     }
 
     @Test

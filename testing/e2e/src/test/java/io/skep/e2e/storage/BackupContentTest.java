@@ -61,7 +61,8 @@ class BackupContentTest {
                         "configure",
                         "--repository=" + repository,
                         "--password-file=" + password,
-                        "--every=0",
+                        // A rollback starts a backup only if there is a schedule.
+                        "--every=8760h",
                         "--keep-last=1")
                 .expect();
     }

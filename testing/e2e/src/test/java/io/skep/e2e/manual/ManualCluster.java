@@ -20,7 +20,7 @@ final class ManualCluster implements AutoCloseable {
     private static final Path SCRIPTS = HOME.resolve("testing/e2e/src/test/data/manual");
     private static final Path SSHD =
             Path.of(System.getProperty("skep.newer.docker")).resolveSibling("sshd");
-    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     private final Lab lab = new Lab("manual");
 

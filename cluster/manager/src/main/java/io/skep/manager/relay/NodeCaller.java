@@ -126,15 +126,23 @@ public final class NodeCaller {
         public <S, R> ClientCall<S, R> interceptCall(
                 MethodDescriptor<S, R> method, CallOptions options, Channel manager) {
             return new SimpleForwardingClientCall<>(manager.newCall(method, options)) {
+                private final NodeWatch.Waiter loss = nodes.waiter(nodeId, node -> {
+                    String why = downReason(node);
+                    if (why != null) {
+                        cancel(why, null);
+                    }
+                    return why != null;
+                });
+
+                @Override
+                public void cancel(@Nullable String message, @Nullable Throwable cause) {
+                    // A blocking call delivers onClose only while its caller reads or writes.
+                    loss.close();
+                    super.cancel(message, cause);
+                }
+
                 @Override
                 public void start(Listener<R> listener, Metadata headers) {
-                    NodeWatch.Waiter loss = nodes.waiter(nodeId, node -> {
-                        String why = downReason(node);
-                        if (why != null) {
-                            cancel(why, null);
-                        }
-                        return why != null;
-                    });
                     super.start(
                             new SimpleForwardingClientCallListener<>(listener) {
                                 private boolean fetched;

@@ -18,6 +18,8 @@ import io.skep.wire.NodeCallRelayGrpc;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.WaitingCall;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -98,6 +100,27 @@ class NodeCallBrokerTest {
         assertThat(call.read().getData().toStringUtf8()).isEqualTo("pong");
         assertThat(call.read()).isNull();
         assertThat(node.read()).isNull();
+    }
+
+    @Test
+    void releasesACancelledCallThatIsNotReadToItsEnd() throws Exception {
+        ReferenceQueue<Object> collected = new ReferenceQueue<>();
+        WeakReference<Object> call = new WeakReference<>(cancelledCall(), collected);
+
+        for (int attempt = 0; attempt < PATIENCE_SECONDS && !call.refersTo(null); attempt++) {
+            System.gc();
+            collected.remove(1000);
+        }
+
+        assertThat(call.get()).isNull();
+    }
+
+    private BlockingClientCall<NodeRequest, NodeAnswer> cancelledCall() throws Exception {
+        var caller = call();
+        fetch(waiting.next().getId());
+        var call = caller.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        call.cancel("response no longer needed", null);
+        return call;
     }
 
     @Test

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
@@ -61,8 +63,8 @@ class BackupContentTest {
                         "configure",
                         "--repository=" + repository,
                         "--password-file=" + password,
-                        // A rollback starts a backup only if there is a schedule.
-                        "--every=8760h",
+                        // A rollback starts a backup only if there is a schedule. Its next run is hours away.
+                        "--start=%tR".formatted(LocalTime.now(ZoneOffset.UTC).plusHours(12)),
                         "--keep-last=1")
                 .expect();
     }

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 
 /**
  * A queue of messages that are each retransmitted a few times, enough to reach every node, and then dropped. A newer
- * message on a subject replaces the older one. The least transmitted messages go first and, among those, the longest,
- * to fill datagrams well.
+ * message on a subject replaces the older one. The least transmitted messages are chosen first and, among those, the
+ * longest, to fill datagrams well.
  *
  * <p>It holds at most {@link #BROADCASTS_MAX} messages; beyond that, the most transmitted are dropped early. Periodic
  * full syncs repair the loss.
@@ -58,7 +58,8 @@ final class BroadcastQueue {
     }
 
     /**
-     * Returns the messages for one datagram. An oversized message is returned alone.
+     * Returns the messages for one datagram, in the order in which they were queued, so that a deletion does not
+     * overtake the entry that replaces it. An oversized message is returned alone.
      *
      * @param overheadBytes the framing overhead per message
      * @param sendingsMax the number of transmissions after which a message is dropped
@@ -88,6 +89,7 @@ final class BroadcastQueue {
                 keep(new Broadcast(news.subject, news.message, news.sent + 1, news.sequence));
             }
         }
+        taken.sort(Comparator.comparingLong(Broadcast::sequence));
         return taken.stream().map(Broadcast::message).toList();
     }
 

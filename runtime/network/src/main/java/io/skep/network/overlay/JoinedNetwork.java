@@ -97,7 +97,10 @@ final class JoinedNetwork {
         own.forEach(each);
     }
 
-    /** Returns the records of the tasks that are not healthy yet, and whose service has no enabled task, by key. */
+    /**
+     * Returns the records of the tasks that are not healthy yet, by key. They are disabled if their service has an
+     * enabled task, so that they keep their connections but get no new ones.
+     */
     Map<String, EndpointRecord> startingRecords() {
         Map<String, EndpointRecord> starting = new HashMap<>();
         BiConsumer<String, EndpointRecord> collect = (key, record) -> {
@@ -112,7 +115,9 @@ final class JoinedNetwork {
                     .filter(each -> !each.getServiceDisabled())
                     .map(EndpointRecord::getServiceId)
                     .collect(Collectors.toSet());
-            starting.values().removeIf(each -> served.contains(each.getServiceId()));
+            starting.replaceAll((_, each) -> each.toBuilder()
+                    .setServiceDisabled(served.contains(each.getServiceId()))
+                    .build());
         }
         return starting;
     }
@@ -177,7 +182,9 @@ final class JoinedNetwork {
         orphanedRecords().stream()
                 .filter(each -> !served.contains(each.getServiceId()))
                 .forEach(named::add);
-        named.addAll(startingRecords().values());
+        startingRecords().values().stream()
+                .filter(each -> !each.getServiceDisabled())
+                .forEach(named::add);
         named.replaceAll(each -> {
             Set<String> more = missingAliases.get(each.getServiceId());
             return more == null ? each : each.toBuilder().addAllAliases(more).build();

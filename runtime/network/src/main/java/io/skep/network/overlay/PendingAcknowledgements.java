@@ -25,6 +25,11 @@ final class PendingAcknowledgements {
         return pending.done();
     }
 
+    boolean isPending(String endpointId) {
+        Pending pending = byEndpoint.get(endpointId);
+        return pending != null && !pending.done().isDone();
+    }
+
     void acknowledge(String endpointId, String node) {
         Pending pending = byEndpoint.get(endpointId);
         if (pending != null && pending.nodes().remove(node) && pending.nodes().isEmpty()) {

@@ -8,6 +8,7 @@ import io.skep.gossip.Gossip.Change;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.PeerRecord;
 import io.skep.network.service.ServiceNetwork;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -111,6 +112,7 @@ final class ServiceAnnouncer {
         Set<String> nodes = membersIn(joined, bindings::isReachable);
         nodes.removeIf(node -> !isAcknowledged(record, node));
         CompletableFuture<Void> done = announcements.expect(endpointId, nodes);
+        var _ = done.thenRun(() -> syncAliasesIfServing(joined, endpointId));
         applyLocally(joined, endpointId, record);
         // Other nodes must not send traffic before this node can forward it.
         services.whenApplied(timer.locked(() -> {
@@ -160,7 +162,11 @@ final class ServiceAnnouncer {
     /** Replaces an endpoint's changeable service aliases. They are announced while the endpoint is. */
     void setAliases(JoinedNetwork joined, String endpointId, Set<String> aliases) {
         joined.aliases.put(endpointId, Set.copyOf(aliases));
-        if (joined.serving.contains(endpointId)) {
+        syncAliasesIfServing(joined, endpointId);
+    }
+
+    private void syncAliasesIfServing(JoinedNetwork joined, String endpointId) {
+        if (joined.serving.contains(endpointId) && networks.get(joined.network.id()) == joined) {
             syncAliases(joined, endpointId);
         }
     }
@@ -174,13 +180,17 @@ final class ServiceAnnouncer {
 
     private void syncAliases(JoinedNetwork joined, String endpointId) {
         EndpointRecord record = joined.own.get(endpointId);
-        setAliasRecords(
-                joined,
-                endpointId,
-                record == null
-                        ? Map.of()
-                        : AliasRecords.of(
-                                joined.network, endpointId, record, joined.aliases.getOrDefault(endpointId, Set.of())));
+        Map<String, EndpointRecord> wanted = new HashMap<>();
+        if (record != null) {
+            if (!record.getServiceDisabled() && announcements.isPending(endpointId)) {
+                // Gossip can reorder changes, and a node that has neither record would cut the task's connections.
+                wanted.putAll(joined.aliasRecords.getOrDefault(endpointId, Map.of()));
+                wanted.values().removeIf(each -> !each.hasStarting());
+            }
+            Set<String> aliases = joined.aliases.getOrDefault(endpointId, Set.of());
+            wanted.putAll(AliasRecords.of(joined.network, endpointId, record, aliases));
+        }
+        setAliasRecords(joined, endpointId, wanted);
     }
 
     private void setAliasRecords(JoinedNetwork joined, String endpointId, Map<String, EndpointRecord> wanted) {

@@ -79,14 +79,12 @@ final class ServiceBindings {
             }
         };
         joined.forEachRecord(collect);
-        if (records.values().stream().allMatch(EndpointRecord::getServiceDisabled)) {
-            joined.startingRecords().forEach((key, record) -> {
-                // The task may have been announced and withdrawn since.
-                if (!records.containsKey(AliasRecords.endpointId(key))) {
-                    collect.accept(key, record);
-                }
-            });
-        }
+        joined.startingRecords().forEach((key, record) -> {
+            // The task may have been announced since.
+            if (!records.containsKey(AliasRecords.endpointId(key))) {
+                collect.accept(key, record);
+            }
+        });
         if (records.isEmpty()) {
             services.removeService(joined.network.id(), virtual);
             return;

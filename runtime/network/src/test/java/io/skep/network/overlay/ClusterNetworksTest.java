@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.Subnet;
+import io.skep.gossip.Gossip;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.NftablesComparison;
@@ -356,7 +357,8 @@ final class ClusterNetworksTest {
         assertServedBy(y, Set.of(new Backend(y, true)));
 
         one.announce(WEB.id(), "x", task("x", null));
-        assertServedBy(x, Set.of(new Backend(x, true)));
+        // A disabled backend keeps its connections.
+        assertServedBy(x, Set.of(new Backend(x, true), new Backend(y, false)));
 
         one.withdraw(WEB.id(), "x");
         assertServedBy(y, Set.of(new Backend(x, false), new Backend(y, true)));
@@ -371,6 +373,26 @@ final class ClusterNetworksTest {
         assertServedBy(y, Set.of(new Backend(x, false), new Backend(y, true)));
         other.withdraw(WEB.id(), "y");
         assertThat(one.addresses(WEB.id(), "tasks.shop")).isEmpty();
+    }
+
+    @Test
+    void aTaskStaysReachableWhileItsAnnouncementIsDelayed() throws IOException {
+        InetAddress y = Subnet.address("10.0.1.3");
+        one.configure(place("a", "192.0.2.1", null, "10.0.0.2/24"));
+        other.configure(place("b", "192.0.2.2", null, "10.0.0.3/24"));
+        one.join(WEB, endpoint("x", "10.0.1.2/24"), container("x"));
+        other.join(WEB, endpoint("y", "10.0.1.3/24"), container("y"));
+        other.announceStarting(WEB.id(), "y", task("y", null));
+        List<Runnable> delayed = new ArrayList<>();
+        hub.delivery = delayed::add;
+
+        other.announce(WEB.id(), "y", task("y", null));
+        assertServedBy(y, Set.of(new Backend(y, true)));
+
+        hub.delivery = Runnable::run;
+        delayed.forEach(Runnable::run);
+        assertServedBy(y, Set.of(new Backend(y, true)));
+        assertThat(hub.keys(Gossip.ENDPOINTS)).containsExactly("y");
     }
 
     private void assertServedBy(InetAddress task, Set<Backend> backends) {

@@ -31,6 +31,15 @@ final class GossipHub {
         return node;
     }
 
+    /** Returns the keys of all nodes' entries in a table. */
+    List<String> keys(String table) {
+        return nodes.stream()
+                .flatMap(node -> node.entries.values().stream())
+                .filter(entry -> entry.table().equals(table))
+                .map(Gossip.Entry::key)
+                .toList();
+    }
+
     /** Stops a node without a graceful leave. */
     void kill(InetAddress address) {
         for (Node dead : List.copyOf(nodes)) {

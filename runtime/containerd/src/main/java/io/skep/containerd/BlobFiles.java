@@ -3,7 +3,11 @@ package io.skep.containerd;
 import io.skep.containerd.introspection.IntrospectionGrpc;
 import io.skep.containerd.introspection.PluginsRequest;
 import io.skep.linux.DiskSync;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -17,6 +21,7 @@ import java.util.Optional;
 final class BlobFiles {
     private static final String PLUGIN_TYPE = "io.containerd.content.v1";
     private static final String SHA256 = "sha256:";
+    private static final int BUFFER_BYTES = 64 << 10;
 
     private final IntrospectionGrpc.IntrospectionBlockingStub introspection;
 
@@ -58,6 +63,21 @@ final class BlobFiles {
         return directory()
                 .filter(_ -> digest.startsWith(SHA256))
                 .map(directory -> directory.resolve(digest.substring(SHA256.length())));
+    }
+
+    /** Writes a range of a blob's file to a stream. */
+    static void copy(Path file, long offset, long length, OutputStream out) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+        try (FileChannel channel = FileChannel.open(file)) {
+            for (long done = 0; done < length; done += buffer.position()) {
+                buffer.clear().limit((int) Math.min(BUFFER_BYTES, length - done));
+                if (channel.read(buffer, offset + done) < 0) {
+                    throw new EOFException("failed to read " + file
+                            + ": the file is truncated; remove its image, and pull or load it again");
+                }
+                out.write(buffer.array(), 0, buffer.position());
+            }
+        }
     }
 
     /** Whether the file of a blob is absent, or at least not visible to this process. */

@@ -39,7 +39,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ContentStore {
     private static final Logger LOG = LoggerFactory.getLogger(ContentStore.class);
-    private static final int FILE_BUFFER_BYTES = 256 << 10;
 
     private final Containerd containerd;
 
@@ -324,7 +323,7 @@ public final class ContentStore {
      */
     public byte[] read(String digest, int max) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        copy(digest, new OutputStream() {
+        copyFromApi(digest, 0, Long.MAX_VALUE, new OutputStream() {
             @Override
             public void write(int b) throws IOException {
                 write(new byte[] {(byte) b}, 0, 1);
@@ -349,58 +348,50 @@ public final class ContentStore {
     /** Returns up to {@code length} bytes of a blob, starting at {@code offset}. */
     public byte[] read(String digest, long offset, int length) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        copyRange(digest, offset, length, out);
+        // containerd takes a length of 0 for the whole blob.
+        if (length > 0) {
+            copyFromApi(digest, offset, length, out);
+        }
         return out.toByteArray();
     }
 
     /** Writes a blob to a stream. */
     public void copy(String digest, OutputStream out) throws IOException {
-        copy(ReadContentRequest.newBuilder().setDigest(digest).build(), out);
+        copyRange(digest, 0, Long.MAX_VALUE, out);
     }
 
-    /** Writes a blob to a stream from its file if that is accessible, which is much cheaper for a large one. */
-    public void copyFromFile(String digest, OutputStream out) throws IOException {
-        // The directory also has the blobs of other namespaces.
-        Optional<Path> file = info(digest)
-                .flatMap(known -> containerd.blobFiles().file(known.getDigest()))
-                .filter(Files::isReadable);
-        if (file.isEmpty()) {
-            copy(digest, out);
+    /**
+     * Writes up to {@code length} bytes of a blob to a stream, from its file if that is accessible. containerd's API
+     * sends messages of 1 MiB, with which a few slow readers keep a small heap in full collections.
+     */
+    public void copyRange(String digest, long offset, long length, OutputStream out) throws IOException {
+        Optional<Info> info;
+        try {
+            // The directory also has the blobs of other namespaces.
+            info = info(digest);
+        } catch (StatusRuntimeException e) {
+            throw readFailure(digest, e);
+        }
+        long count =
+                info.map(known -> Math.min(length, known.getSize() - offset)).orElse(length);
+        if (count <= 0) {
             return;
         }
-        try (InputStream in = Files.newInputStream(file.get())) {
-            byte[] buffer = new byte[FILE_BUFFER_BYTES];
-            for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                out.write(buffer, 0, count);
-            }
+        Optional<Path> file = info.flatMap(known -> containerd.blobFiles().file(known.getDigest()))
+                .filter(Files::isReadable);
+        if (file.isPresent()) {
+            BlobFiles.copy(file.get(), offset, count, out);
+        } else {
+            copyFromApi(digest, offset, count, out);
         }
     }
 
-    /** Writes a blob of a known size to a stream, from an offset on. */
-    public void copy(String digest, long offset, long size, OutputStream out) throws IOException {
-        if (offset < size) {
-            copy(
-                    ReadContentRequest.newBuilder()
-                            .setDigest(digest)
-                            .setOffset(offset)
-                            .build(),
-                    out);
-        }
-    }
-
-    public void copyRange(String digest, long offset, long length, OutputStream out) throws IOException {
-        if (length > 0) {
-            copy(
-                    ReadContentRequest.newBuilder()
-                            .setDigest(digest)
-                            .setOffset(offset)
-                            .setSize(length)
-                            .build(),
-                    out);
-        }
-    }
-
-    private void copy(ReadContentRequest request, OutputStream out) throws IOException {
+    private void copyFromApi(String digest, long offset, long length, OutputStream out) throws IOException {
+        ReadContentRequest request = ReadContentRequest.newBuilder()
+                .setDigest(digest)
+                .setOffset(offset)
+                .setSize(length)
+                .build();
         // Without cancellation, an aborted read would leak the call and its buffers.
         Context.CancellableContext context = Context.current().withCancellation();
         Context before = context.attach();
@@ -410,13 +401,15 @@ public final class ContentStore {
                 parts.next().getData().writeTo(out);
             }
         } catch (StatusRuntimeException e) {
-            throw new IOException(
-                    "failed to read content " + request.getDigest() + ": "
-                            + e.getStatus().getDescription(),
-                    e);
+            throw readFailure(digest, e);
         } finally {
             context.detach(before);
             context.cancel(null);
         }
+    }
+
+    private static IOException readFailure(String digest, StatusRuntimeException e) {
+        return new IOException(
+                "failed to read content " + digest + ": " + e.getStatus().getDescription(), e);
     }
 }

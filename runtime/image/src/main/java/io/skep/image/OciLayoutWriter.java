@@ -86,7 +86,7 @@ final class OciLayoutWriter {
         if (written.add(content.digest())) {
             beginFile(path(content.digest()), content.size());
             long start = out.getCount();
-            contents.copyFromFile(content.digest(), out);
+            contents.copy(content.digest(), out);
             if (out.getCount() - start != content.size()) {
                 throw new IOException("blob " + content.digest() + " has " + (out.getCount() - start)
                         + " bytes instead of " + content.size() + "; remove its image, and pull or load it again");

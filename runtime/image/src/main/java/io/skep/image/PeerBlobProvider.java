@@ -134,6 +134,6 @@ public final class PeerBlobProvider {
                 content,
                 named,
                 fingerprint,
-                (out, offset) -> store.contents().copy(content.digest(), offset, content.size(), out));
+                (out, offset) -> store.contents().copyRange(content.digest(), offset, content.size() - offset, out));
     }
 }

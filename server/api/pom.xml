@@ -113,7 +113,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- Shares the token registry and the API test clients with the end-to-end tests. -->
+        <!-- Shares the token registry, the API test clients and the contract helpers with the end-to-end tests. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -127,6 +127,7 @@
                 <include>io/skep/api/SocketApi*</include>
                 <include>io/skep/api/TestCertificate*</include>
                 <include>io/skep/api/TokenRegistry*</include>
+                <include>io/skep/api/contract/*</include>
               </includes>
             </configuration>
           </execution>

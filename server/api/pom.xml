@@ -113,23 +113,13 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- Shares the token registry, the API test clients and the contract helpers with the end-to-end tests. -->
+        <!-- Shares the test helpers with the end-to-end and architecture tests. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
             <goals>
               <goal>test-jar</goal>
             </goals>
-            <configuration>
-              <includes>
-                <include>io/skep/api/ClientRequests*</include>
-                <include>io/skep/api/NotificationServers*</include>
-                <include>io/skep/api/SocketApi*</include>
-                <include>io/skep/api/TestCertificate*</include>
-                <include>io/skep/api/TokenRegistry*</include>
-                <include>io/skep/api/contract/*</include>
-              </includes>
-            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -32,8 +32,11 @@ public final class FeatureLevel {
     /** Registered activities on data, and host paths that are copied and moved like volumes. */
     public static final int DATA_ACTIVITIES = 7;
 
+    /** Safeguards against the silent loss of data, and against access that lasts or opens unnoticed. */
+    public static final int SAFEGUARDS = 8;
+
     /** The level of this release. */
-    public static final int CURRENT = DATA_ACTIVITIES;
+    public static final int CURRENT = SAFEGUARDS;
 
     private FeatureLevel() {}
 

@@ -33,7 +33,10 @@ public record SkepVersion(String number, String build) {
         if (number.startsWith("0.3.")) {
             return level <= 5;
         }
-        return !number.startsWith("0.4.") || level <= 6;
+        if (number.startsWith("0.4.")) {
+            return level <= 6;
+        }
+        return !number.startsWith("0.5.") || level <= 7;
     }
 
     /** Returns the version for a message, with the build time if nothing else distinguishes it from the other. */

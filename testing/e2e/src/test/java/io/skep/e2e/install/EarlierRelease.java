@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 public enum EarlierRelease {
     V0_1_0_LEVEL_2("dc20863"),
     V0_3_0("aaa6facf"),
-    V0_4_0("61094533");
+    V0_4_0("61094533"),
+    V0_5_0("84f8a4334");
 
     private static final Map<EarlierRelease, Path> TREES = new ConcurrentHashMap<>();
 

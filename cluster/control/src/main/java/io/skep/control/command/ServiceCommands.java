@@ -139,7 +139,7 @@ final class ServiceCommands {
                 .setPreviousSpecVersion(service.getSpecVersion())
                 .setSpec(spec)
                 .setSpecVersion(request.getServiceVersion())
-                .setRepeats(service.getRepeats() || ComposeBehaviour.hasRepeated(state, service, spec))
+                .setRepeats(service.getRepeats() || ComposeBehaviour.becomesWorker(state, service, spec))
                 .clearUpdateStatus();
         if (isJob(spec)) {
             updated.setJobStatus(nextIteration(service, now));

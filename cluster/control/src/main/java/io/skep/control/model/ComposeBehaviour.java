@@ -62,16 +62,24 @@ public final class ComposeBehaviour {
      * would stay down unnoticed.
      */
     public static boolean hasFinishedSetup(Service service, Task task) {
-        return hasDoneWork(service, task) && !isWorker(service);
+        return hasDoneWork(service, task) && !isWorker(service, task);
     }
 
     /** Returns whether a worker's task has ended a batch. That is no failure, and it is restarted for the next one. */
     public static boolean hasFinishedBatch(Service service, Task task) {
-        return hasDoneWork(service, task) && isWorker(service);
+        return hasDoneWork(service, task) && isWorker(service, task);
     }
 
-    private static boolean isWorker(Service service) {
-        return service.getRepeats() || service.getSpec().getReplicated().getReplicas() > 1;
+    /**
+     * The restart of a worker is recorded in its service. A replica that was shut down without that record has finished
+     * under a release that ran it only once, and an upgrade starts nothing.
+     */
+    private static boolean isWorker(Service service, Task task) {
+        return service.getRepeats() || (replicas(service.getSpec()) > 1 && TaskStates.isDesired(task));
+    }
+
+    private static long replicas(ServiceSpec spec) {
+        return spec.getReplicated().getReplicas();
     }
 
     /** Returns whether a task has exited with 0 and has no restart policy. */
@@ -80,8 +88,17 @@ public final class ComposeBehaviour {
                 && !task.getSpec().hasRestart();
     }
 
+    /** Returns whether an update makes a service a worker, whose tasks are restarted after exiting with 0. */
+    public static boolean becomesWorker(ClusterState state, Service service, ServiceSpec next) {
+        return hasRepeated(state, service, next)
+                || (replicas(next) > Math.max(1, replicas(service.getSpec()))
+                        && state.tasksOfService(service.getId()).stream()
+                                .anyMatch(task ->
+                                        hasFinishedSetup(service, task) && task.getDesiredState() != TaskState.REMOVE));
+    }
+
     /** Returns whether a service gets the label after it was restarted for lack of it. */
-    public static boolean hasRepeated(ClusterState state, Service service, ServiceSpec next) {
+    private static boolean hasRepeated(ClusterState state, Service service, ServiceSpec next) {
         return isSet(next.getAnnotations())
                 && !service.getSpec().getAnnotations().containsLabels(SkepLabel.COMPOSE.key())
                 && !TaskStates.isJob(service)

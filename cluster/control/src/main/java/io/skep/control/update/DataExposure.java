@@ -140,10 +140,17 @@ final class DataExposure {
                         .anyMatch(holder -> !holder.getId().equals(service.getId())
                                 || data(holder).anyMatch(data -> data.outlivesTask(holder.getSpec())))
                 || RestoreScope.neighbours(state, update.getStack(), List.of(service))
-                        .anyMatch(other -> holdsData(other) && (!update.getProtectsData() || refersTo(service, other)));
+                        .anyMatch(other -> holdsData(other) && mayUse(service, other));
     }
 
-    /** Stacks with their own data often share a network only for a proxy, which must not cost them their restore. */
+    /**
+     * Stacks often share a network only for a proxy, which must not cost them their rollback. One whose own data is
+     * restored most likely has its own database too.
+     */
+    private boolean mayUse(Service service, Service other) {
+        return refersTo(service, other) || (!update.getProtectsData() && DatabaseServices.isDatabase(state, other));
+    }
+
     private boolean refersTo(Service service, Service other) {
         ContainerSpec container = container(service);
         Set<String> names = new HashSet<>(Set.of(DisplayFormat.serviceName(other)));

@@ -10,6 +10,7 @@ import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
 import io.skep.wire.TaskState;
@@ -143,7 +144,19 @@ final class RollbackScope {
     }
 
     private List<String> exposedServices() {
-        return new DataExposure(state, update.build()).exposedServices();
+        // The owner has chosen an update that returns to the previous images without a copy of the data.
+        return rollsByLabel() && !update.getRequest().getKeepFailed()
+                ? List.of()
+                : new DataExposure(state, update.build()).exposedServices();
+    }
+
+    private boolean rollsByLabel() {
+        Stream<ServiceSpec> unchanged = StackUpdates.services(state, update.getStack()).stream()
+                .filter(service -> !update.getServicesList().contains(DisplayFormat.serviceName(service)))
+                .map(Service::getSpec);
+        return !update.getRequest().getPlain()
+                && Stream.concat(update.getRequest().getServicesList().stream(), unchanged)
+                        .anyMatch(UpdateMode::isRolling);
     }
 
     /** Undoing the rest helps only if these services work. Otherwise it could take the database from a migration. */

@@ -10,6 +10,7 @@ import io.skep.control.dependency.Dependency.Condition;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.explain.ServiceHealth;
 import io.skep.control.model.ComposeBehaviour;
+import io.skep.control.model.TaskStates;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
@@ -21,6 +22,7 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -120,6 +122,46 @@ final class ComposeBehaviourTest {
         cluster.changeLeader();
         exit(TaskState.COMPLETE);
         cluster.assertRunning(SETUP, 1);
+    }
+
+    @Test
+    void replicasThatFinishedBeforeAnUpgradeStayFinished() {
+        cluster.create(setup("true"));
+        cluster.scale(SETUP, 2);
+        cluster.runUntilIdle();
+        // What the leader of 0.4.0 has left.
+        List<Task> finished = cluster.running(SETUP).stream()
+                .map(task -> task.toBuilder()
+                        .setDesiredState(TaskState.SHUTDOWN)
+                        .setStatus(ControlFixtures.status(TaskState.COMPLETE, cluster.world.now()))
+                        .build())
+                .toList();
+        cluster.change(transaction -> finished.forEach(task -> transaction.put(Kind.TASK, task)));
+        cluster.changeLeader();
+        cluster.update(SETUP, spec -> spec.getAnnotationsBuilder().putLabels("team", "shop"));
+        cluster.advance(Duration.ofHours(1));
+
+        assertThat(cluster.tasksOf(SETUP)).hasSize(2).allMatch(TaskStates::isTerminal);
+        assertThat(ServiceHealth.of(cluster.state(), cluster.service(SETUP), cluster.world.now())
+                        .state())
+                .isEqualTo(ServiceHealth.State.HEALTHY);
+    }
+
+    @Test
+    void aFinishedServiceThatIsScaledUpRunsAllItsReplicas() {
+        cluster.create(setup("true"));
+        exit(TaskState.COMPLETE);
+        ServiceSpec.Builder scaled = setup("true").getSpecBuilder();
+        scaled.getReplicatedBuilder().setReplicas(2);
+        Command.Builder update = Command.newBuilder();
+        update.getUpdateServiceBuilder()
+                .setServiceId(SETUP)
+                .setServiceVersion(cluster.service(SETUP).getMeta().getVersion())
+                .setSpec(scaled);
+        assertThat(cluster.rejection(update)).isNull();
+        cluster.advance(Duration.ofMinutes(1));
+
+        cluster.assertRunning(SETUP, 2);
     }
 
     @Test

@@ -46,6 +46,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deploys programs that open sockets and exit at given ages, and times the verdict. */
@@ -363,28 +364,86 @@ final class StackHealthTest {
     }
 
     @Test
-    void aNewImageStaysIfItsDataHasNoCopy() {
+    void aSafeUpdateThatRollsByItsLabelIsRolledBackWithoutItsData() {
         program("app:2").exits(1, TaskState.FAILED);
         assertGood(5, 7, spec("web", "app:1", true));
-        deploy(label(spec("web", "app:2", true), SkepLabel.SAFE_UPDATE.key(), "rolling"));
+        ServiceSpec.Builder rolling = label(spec("web", "app:2", true), SkepLabel.SAFE_UPDATE.key(), "rolling");
+        assertFails(10, 20, "exit 1", rolling);
+        assertThat(servedImages()).containsExactly("app:1");
+        assertThat(RestoreScope.describe(cluster.state(), update())).contains("restored: the services, but no data");
+
+        // The label may be on a service that does not change.
+        assertGood(5, 7, label(spec("side", "side:1"), SkepLabel.SAFE_UPDATE.key(), "rolling"));
+        assertFails(10, 20, "exit 1", spec("web", "app:2", true));
+
+        // It says nothing about plain deployments.
+        deployPlain(rolling);
         assertThat(update().getPhase()).isEqualTo(Phase.FAILED);
         assertThat(update().getKeptReason()).contains("may have changed data");
     }
 
-    @Test
-    void aSafeUpdateStaysIfItUsesTheDatabaseOfAnotherStack() {
+    @ParameterizedTest
+    @CsvSource({
+        "caddy:2, /data, 443, '', ROLLED_BACK",
+        "caddy:2, /data, 443, UPLOADS=http://neighbour/files, FAILED",
+        "ghcr.io/immich-app/postgres:14, /data, 7000, '', FAILED",
+        "own:1, /var/lib/mysql, 7000, '', FAILED",
+        "own:1, /data, 5432, '', FAILED"
+    })
+    void theDataOfAnotherStackCountsOnlyIfItIsUsedOrADatabase(
+            String image, String target, int port, String variable, Phase outcome) {
+        program(image).listens(port, 0);
+        ServiceSpec.Builder other = spec("other", image, true).setAnnotations(ControlFixtures.name("neighbour"));
+        other.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setTarget(target);
+        ServiceSpec.Builder site = spec("web", "app:1");
+        if (!variable.isEmpty()) {
+            site.getTaskBuilder().getContainerBuilder().addEnv(variable);
+        }
+        createOnNetworkOf(other, site);
+        assertGood(5, 7, site);
+
+        program("app:2").exits(1, TaskState.FAILED);
+        site.getTaskBuilder().getContainerBuilder().setImage("app:2");
+        deployPlain(site);
+
+        assertThat(update().getPhase()).isEqualTo(outcome);
+        assertThat(servedImages().contains("app:1")).isEqualTo(outcome == Phase.ROLLED_BACK);
+    }
+
+    /** Creates a service outside the stack, on a new network that it shares with one of the stack. */
+    private void createOnNetworkOf(ServiceSpec.Builder other, ServiceSpec.Builder own) {
         Command.Builder create = Command.newBuilder();
         create.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(ControlFixtures.name("shared"));
         run(create);
+        String network = Objects.requireNonNull(cluster.state().networks().byName("shared"))
+                .getId();
+        List.of(other, own)
+                .forEach(spec -> spec.getTaskBuilder().addNetworksBuilder().setTarget(network));
+        create.getCreateServiceBuilder().setSpec(other);
+        run(create);
+    }
+
+    private List<String> servedImages() {
+        return cluster.tasks(TaskStates::isServing).stream()
+                .map(task -> task.getSpec().getContainer().getImage())
+                .toList();
+    }
+
+    private void deployPlain(ServiceSpec.Builder spec) {
+        Command.Builder plain = start(spec);
+        plain.getChangeStackUpdateBuilder().getStartBuilder().setPlain(true);
+        run(plain);
+        for (int second = 0; second < 1000 && !update().hasFinishedAt(); second++) {
+            pass(1);
+        }
+    }
+
+    @Test
+    void aSafeUpdateStaysIfItUsesTheDatabaseOfAnotherStack() {
         ServiceSpec.Builder db = spec("db", "db:1", true).setAnnotations(ControlFixtures.name("postgres"));
         db.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setSource("rows");
         ServiceSpec.Builder web = spec("web", "app:1", true);
-        String network = Objects.requireNonNull(cluster.state().networks().byName("shared"))
-                .getId();
-        List.of(db, web)
-                .forEach(spec -> spec.getTaskBuilder().addNetworksBuilder().setTarget(network));
-        create.getCreateServiceBuilder().setSpec(db);
-        run(create);
+        createOnNetworkOf(db, web);
         assertGood(5, 7, web);
 
         program("app:2").exits(1, TaskState.FAILED);

@@ -93,7 +93,8 @@ final class SafeUpdateSimulation {
             history.entry(history.current())
                     .filter(current -> current.getPhase() == Phase.SUCCEEDED)
                     .ifPresent(current -> deployed.put(current.getNumber(), images()));
-            irreversible = lacksCopy(version) && random.nextBoolean();
+            // With the label for rolling updates, the owner vouches that the previous image can return.
+            irreversible = PLAIN.contains(version) && random.nextBoolean();
             if (version >= FIRST_ROLLBACK) {
                 rollBack(history, random.nextBoolean());
             } else {

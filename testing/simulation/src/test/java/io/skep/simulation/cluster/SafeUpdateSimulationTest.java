@@ -32,7 +32,11 @@ class SafeUpdateSimulationTest {
         assertThat(updates)
                 .filteredOn(update -> update.getKeptReason().contains("may have changed data"))
                 .map(update -> update.getRequest().getPlain())
-                .contains(true, false);
+                .containsOnly(true);
+        assertThat(updates)
+                .anyMatch(update -> update.getPhase() == Phase.ROLLED_BACK
+                        && !update.getRequest().getPlain()
+                        && !update.getProtectsData());
         assertThat(updates).anyMatch(update -> update.getError().contains("does not listen"));
     }
 }

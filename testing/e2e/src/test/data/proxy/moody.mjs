@@ -1,11 +1,12 @@
 // Responds with 200 until it gets a signal: with 500 after SIGUSR2, and not at all after SIGHUP. SIGQUIT closes its port,
-// and SIGINT repairs it.
+// and SIGINT repairs it. The variable STATUS replaces the 200.
 import http from 'node:http';
 import process from 'node:process';
 
-let status = 200;
+const usual = Number(process.env.STATUS ?? 200);
+let status = usual;
 const server = http.createServer((request, response) => {
-  process.stdout.write(`${request.url} ${request.headers['user-agent']}\n`);
+  process.stdout.write(`${request.method} ${request.url} ${request.headers['user-agent']}\n`);
   if (status) {
     response.writeHead(status).end('moody');
   }
@@ -15,7 +16,7 @@ process.on('SIGUSR2', () => (status = 500));
 process.on('SIGHUP', () => (status = 0));
 process.on('SIGQUIT', () => server.close().listen(3001));
 process.on('SIGINT', () => {
-  status = 200;
+  status = usual;
   server.closeAllConnections();
   server.close().listen(3000);
 });

@@ -400,6 +400,7 @@ final class Daemon {
                 new NodeProxy(
                         "haproxy",
                         configuration.execRoot().resolve("proxy"),
+                        configuration.dataRoot().resolve("probes"),
                         configuration.lan().clients(),
                         backends -> engine.networks().cluster().setProxyBackends(backends),
                         () -> engine.networks().cluster().proxyTargets(),

@@ -1,9 +1,9 @@
 package io.skep.proxy;
 
-import io.skep.network.service.BackendProbe;
 import io.skep.network.service.ProxyBackend;
 import io.skep.network.service.ProxyTargets;
 import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Doubt;
 import io.skep.wire.BackendFailure.Kind;
 import io.skep.wire.BackendFailure.Source;
 import io.skep.wire.DeclaredPort;
@@ -46,10 +46,13 @@ final class BackendMonitor implements AutoCloseable {
     /** A proxy, and the probes of its two ports. */
     private record Listener(ProbePlan.Proxy proxy, ProbeClient client, ProbeRunner https, ProbeRunner http) {
         boolean isUnreachable() {
-            return https.failure(_ -> false).isPresent() && https.isFailing();
+            return https.failure(_ -> Doubt.NONE).isPresent() && https.isFailing();
         }
     }
 
+    private record ProbedRoute(ProxyRoute route, AppProber prober, RouteTransport transport) {}
+
+    private final ProbeHistory history;
     private final Supplier<Map<ProxyBackend, ProxyTargets>> mesh;
     private final Function<String, Optional<String>> devices;
     private final IntPredicate firewall;
@@ -64,22 +67,25 @@ final class BackendMonitor implements AutoCloseable {
 
     // Only the stepping thread uses these.
     private final ClientTraffic traffic;
-    private final Map<String, RouteWatch> routes = new TreeMap<>();
-    private final Map<DeclaredPort, PortWatch> ports = new LinkedHashMap<>();
+    private final Map<String, ProbedRoute> routes = new TreeMap<>();
+    private final Map<DeclaredPort, AppProber> ports = new LinkedHashMap<>();
     private final Map<ProbePlan.Proxy, Listener> listeners = new LinkedHashMap<>();
     private ProxyConfig applied = ProxyConfig.getDefaultInstance();
 
     /**
      * Creates a monitor without a plan.
      *
+     * @param historyFile the file of the {@link ProbeHistory}
      * @param devices returns the address for the name in a device's URL
      * @param firewall whether this host's rules block a port
      */
     BackendMonitor(
             Path directory,
+            Path historyFile,
             Supplier<Map<ProxyBackend, ProxyTargets>> mesh,
             Function<String, Optional<String>> devices,
             IntPredicate firewall) {
+        this.history = new ProbeHistory(historyFile);
         this.firewall = firewall;
         this.traffic = new ClientTraffic(directory);
         this.mesh = mesh;
@@ -142,7 +148,14 @@ final class BackendMonitor implements AutoCloseable {
         }
         ports.keySet().retainAll(new HashSet<>(current.getPortsList()));
         for (DeclaredPort port : current.getPortsList()) {
-            ports.computeIfAbsent(port, PortWatch::new).step(now, permits);
+            ProbeTransport direct = (method, _) -> ProbeConnection.send(
+                    method, port.getAddress(), port.getPort(), port.getProbe().getPath());
+            ports.computeIfAbsent(port, _ -> new AppProber(ProbeTarget.of(port), history))
+                    .step(
+                            now,
+                            permits,
+                            List.of(new AppProber.Via(port.getNodeId(), direct, true, false)),
+                            current.getOldestTasksMap());
         }
         publish();
     }
@@ -168,8 +181,13 @@ final class BackendMonitor implements AutoCloseable {
         for (ProxyRoute route : config.getRoutesList()) {
             if (route.hasProbe() && RouteMap.isValid(route)) {
                 keys.add(RouteMap.key(route));
-                routes.computeIfAbsent(RouteMap.key(route), _ -> new RouteWatch(route))
-                        .update(route);
+                ProbeTarget target = ProbeTarget.of(route);
+                routes.compute(
+                        RouteMap.key(route),
+                        (_, known) -> known != null
+                                        && ProbeTarget.of(known.route()).equals(target)
+                                ? new ProbedRoute(route, known.prober(), known.transport())
+                                : new ProbedRoute(route, new AppProber(target, history), new RouteTransport(devices)));
             }
         }
         routes.keySet().retainAll(keys);
@@ -214,78 +232,63 @@ final class BackendMonitor implements AutoCloseable {
                                 ? dropped
                                 : ProbeConnection.knock(peer.proxy().getAddress(), httpPort));
 
-        // A firewall between the nodes must not hide the applications' own failures.
-        boolean alone = peer.equals(self) || peer.isUnreachable();
-        boolean covered = peer.proxy().getCovered();
-        RouteWatch.Via own = new RouteWatch.Via(self.proxy().getNodeId(), self.client(), alone && covered, true);
-        List<RouteWatch.Via> requests = alone
-                ? List.of(own)
-                : List.of(own, new RouteWatch.Via(peer.proxy().getNodeId(), peer.client(), covered, false));
-        // HAProxy cannot connect without a request, so each node does that in place of its own proxy.
-        List<RouteWatch.Via> connections = List.of(
-                new RouteWatch.Via(own.nodeId(), self.client(), self.proxy().getCovered(), true));
-
         sampleTraffic(now);
         Map<ProxyBackend, ProxyTargets> targets = latest.backends().isEmpty() ? Map.of() : mesh.get();
-        for (Map.Entry<String, RouteWatch> each : routes.entrySet()) {
-            RouteWatch watch = each.getValue();
-            ProxyRoute route = watch.route();
-            ProxyBackend backend = latest.backends().get(RouteBackends.id(route));
+        for (Map.Entry<String, ProbedRoute> each : routes.entrySet()) {
+            ProbedRoute probed = each.getValue();
+            ProxyBackend backend = latest.backends().get(RouteBackends.id(probed.route()));
             ProxyTargets tasks = backend == null ? null : targets.get(backend);
-            watch.observe(tasks, traffic);
-            watch.step(
-                    now,
-                    permits,
-                    watch.onlyConnects() ? connections : requests,
-                    traffic.isServed(each.getKey()),
-                    () -> backend == null || tasks == null ? knock(route) : knock(backend, tasks, httpsPort));
+            if (probed.transport().update(new RouteTransport.Destination(probed.route(), backend, tasks, httpsPort))) {
+                probed.prober().reset();
+            }
+            probed.prober().observe(traffic, each.getKey());
+            probed.prober()
+                    .step(
+                            now,
+                            permits,
+                            vias(probed, self, peer, traffic.isServed(each.getKey())),
+                            current.getOldestTasksMap());
         }
+    }
+
+    private static List<AppProber.Via> vias(ProbedRoute probed, Listener self, Listener peer, boolean served) {
+        String ownId = self.proxy().getNodeId();
+        ProbeTransport own = probed.transport().through(self.client(), served);
+        // Each node connects to a device in place of its own proxy.
+        if (probed.route().getProbe().getPath().isEmpty()) {
+            return List.of(new AppProber.Via(ownId, own, self.proxy().getCovered(), true));
+        }
+        boolean covered = peer.proxy().getCovered();
+        // A firewall between the nodes must not hide the applications' own failures.
+        if (peer.equals(self) || peer.isUnreachable()) {
+            return List.of(new AppProber.Via(ownId, own, covered, true));
+        }
+        return List.of(
+                new AppProber.Via(ownId, own, false, true),
+                new AppProber.Via(
+                        peer.proxy().getNodeId(), probed.transport().through(peer.client(), served), covered, false));
     }
 
     private void sampleTraffic(long now) {
         try {
             traffic.sample(
-                    now, key -> routes.containsKey(key) && routes.get(key).onlyConnects());
+                    now,
+                    key -> routes.containsKey(key) && !routes.get(key).prober().findsHangs());
         } catch (IOException e) {
             // HAProxy's own failures are a node condition.
             LOG.debug("proxy: failed to read the counters: {}", e.toString());
         }
     }
 
-    private @Nullable ProbeResult knock(ProxyRoute route) {
-        if (route.getAddressesCount() == 0) {
-            return ProbeResult.failed(Kind.NO_TASK);
-        }
-        String first = route.getAddresses(0);
-        return (route.getUrl().isEmpty() ? Optional.of(first) : devices.apply(first))
-                .map(address -> ProbeConnection.knock(address, route.getPort()))
-                .orElse(null);
-    }
-
-    private static @Nullable ProbeResult knock(ProxyBackend backend, ProxyTargets tasks, int httpsPort) {
-        if (tasks.addresses().isEmpty()) {
-            return ProbeResult.failed(Kind.NO_TASK);
-        }
-        try {
-            return switch (BackendProbe.probe(backend, httpsPort)) {
-                case OPEN -> ProbeResult.PASSED;
-                case REFUSED -> ProbeResult.failed(Kind.REFUSED);
-                case SILENT -> ProbeResult.failed(Kind.NO_CONNECTION);
-            };
-        } catch (IOException e) {
-            LOG.debug("proxy: failed to probe a backend: {}", e.getMessage());
-            return null;
-        }
-    }
-
     private void publish() {
+        history.save();
         List<BackendFailure> found = new ArrayList<>();
         for (Listener listener : listeners.values()) {
-            listener.https().failure(_ -> false).ifPresent(found::add);
-            listener.http().failure(_ -> false).ifPresent(found::add);
+            listener.https().failure(_ -> Doubt.NONE).ifPresent(found::add);
+            listener.http().failure(_ -> Doubt.NONE).ifPresent(found::add);
         }
-        ports.values().forEach(port -> port.failure().ifPresent(found::add));
-        routes.values().forEach(route -> route.addFailures(found));
+        ports.values().forEach(port -> port.addFailures(found));
+        routes.values().forEach(route -> route.prober().addFailures(found));
         List<BackendFailure> kept = found.stream().limit(FAILURES_MAX).toList();
         if (!kept.equals(failures)) {
             failures = kept;

@@ -21,13 +21,13 @@ final class ClientTraffic {
     private static final int SAMPLES_MIN = 3;
 
     /** Counters wrap around at 32 bits. */
-    private record Row(int ended, int counted) {
-        static final Row ZERO = new Row(0, 0);
+    private record Row(int ended, int counted, int rejected) {
+        static final Row ZERO = new Row(0, 0, 0);
     }
 
     /** @param unanswered requests that have ended without a response, also because their clients gave up */
-    private record Counts(int served, int errors, int unanswered) {
-        static final Counts ZERO = new Counts(0, 0, 0);
+    private record Counts(int served, int errors, int unanswered, int rejected) {
+        static final Counts ZERO = new Counts(0, 0, 0, 0);
     }
 
     /** Failed requests without a good response between them. */
@@ -36,9 +36,14 @@ final class ClientTraffic {
     private final HaproxyProcess process;
     private final HaproxyApi api;
     private final Map<String, Streak> streaks = new HashMap<>();
+
+    /** The time of each route's last 403 or 429, if no good response has followed. */
+    private final Map<String, Long> rejections = new HashMap<>();
+
     private Map<String, Counts> totals = Map.of();
     private Set<String> troubled = Set.of();
     private Set<String> served = Set.of();
+    private Set<String> rejected = Set.of();
     private long pid;
 
     ClientTraffic(Path directory) {
@@ -50,6 +55,8 @@ final class ClientTraffic {
     void sample(long now, Predicate<String> hangsCount) throws IOException {
         troubled = new HashSet<>();
         served = new HashSet<>();
+        rejected = new HashSet<>();
+        rejections.values().removeIf(time -> now - time > MEMORY_SECONDS);
         streaks.values().removeIf(streak -> now - streak.last() > MEMORY_SECONDS);
         long running = process.pid().orElse(0L);
         if (running == 0) {
@@ -61,16 +68,26 @@ final class ClientTraffic {
         Map<String, Counts> latest = new HashMap<>();
         requests.forEach((key, request) -> {
             Row response = responses.getOrDefault(key, Row.ZERO);
-            Counts after = new Counts(response.counted(), request.counted(), request.ended() - response.ended());
+            Counts after = new Counts(
+                    response.counted(), request.counted(), request.ended() - response.ended(), response.rejected());
             Counts before = running == pid ? totals.getOrDefault(key, Counts.ZERO) : after;
             boolean errors = after.errors() - before.errors() > 0;
             boolean unanswered = after.unanswered() - before.unanswered() > 0;
-            latest.put(key, unanswered ? after : new Counts(after.served(), after.errors(), before.unanswered()));
+            latest.put(
+                    key,
+                    unanswered
+                            ? after
+                            : new Counts(after.served(), after.errors(), before.unanswered(), after.rejected()));
             if (errors || unanswered) {
                 troubled.add(key);
             }
+            if (after.rejected() != before.rejected() && after.served() == before.served()) {
+                rejected.add(key);
+                rejections.put(key, now);
+            }
             if (after.served() != before.served()) {
                 served.add(key);
+                rejections.remove(key);
                 streaks.remove(key);
             } else if (errors || (unanswered && hangsCount.test(key))) {
                 streaks.merge(
@@ -88,7 +105,10 @@ final class ClientTraffic {
                 .filter(line -> line.contains(" gpc0="))
                 .forEach(line -> rows.put(
                         field(line, " key="),
-                        new Row(number(line, " conn_cnt=") - number(line, " conn_cur="), number(line, " gpc0="))));
+                        new Row(
+                                number(line, " conn_cnt=") - number(line, " conn_cur="),
+                                number(line, " gpc0="),
+                                line.contains(" gpc1=") ? number(line, " gpc1=") : 0)));
         return rows;
     }
 
@@ -112,6 +132,16 @@ final class ClientTraffic {
         return served.contains(key) && !isTroubled(key);
     }
 
+    /** Returns whether clients have got 403 or 429 since the previous sample, and no good response. */
+    boolean isRejected(String key) {
+        return rejected.contains(key);
+    }
+
+    /** Returns whether they have got that recently, and no good response since. */
+    boolean wasRejected(String key) {
+        return rejections.containsKey(key);
+    }
+
     /** Returns whether requests have failed for a while, and none has succeeded. */
     boolean keepsFailing(String key) {
         Streak streak = streaks.get(key);
@@ -123,5 +153,6 @@ final class ClientTraffic {
     /** Forgets the errors of an outage that has ended. */
     void forget(String key) {
         streaks.remove(key);
+        rejections.remove(key);
     }
 }

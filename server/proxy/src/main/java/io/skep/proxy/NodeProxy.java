@@ -98,6 +98,7 @@ public final class NodeProxy implements AutoCloseable {
      *
      * @param program the name or path of HAProxy's binary
      * @param directory a runtime directory that only this proxy uses
+     * @param probeHistory a file that outlasts a reboot, for the responses that probes have got
      * @param lanClients the subnets of {@code lan-clients}
      * @param mesh opens the backends, by {@linkplain ProxyBackend#serviceId id}
      * @param targets returns the tasks that the mesh has for them
@@ -105,6 +106,7 @@ public final class NodeProxy implements AutoCloseable {
     public NodeProxy(
             String program,
             Path directory,
+            Path probeHistory,
             List<Subnet> lanClients,
             Consumer<Map<String, ProxyBackend>> mesh,
             Supplier<Map<ProxyBackend, ProxyTargets>> targets,
@@ -119,7 +121,8 @@ public final class NodeProxy implements AutoCloseable {
         this.watchdog = new HaproxyWatchdog(directory, process);
         this.tlsCheck = new BackendTlsCheck(directory);
         this.deviceCheck = new DeviceCheck(directory, conditions);
-        this.monitor = new BackendMonitor(directory, targets, devices::addressOf, new OwnFirewall()::blocks);
+        this.monitor =
+                new BackendMonitor(directory, probeHistory, targets, devices::addressOf, new OwnFirewall()::blocks);
     }
 
     /** Continues with the configuration of the previous daemon, if any. Must precede any update. */

@@ -79,33 +79,35 @@ final class ProbeClient implements AutoCloseable {
     /**
      * Probes a route. A failure to connect to its backend is {@code NO_CONNECTION}, whatever the cause.
      *
+     * @param method {@code GET} or {@code OPTIONS}, which a proxy of release 0.5.0 does not forward
      * @param onlyIfIdle whether the proxy should skip the request while its clients get good responses
      * @return null if the proxy has skipped it, does not know the route yet, or cannot be reached
      */
     @Nullable
-    ProbeResult probe(ProxyRoute route, boolean onlyIfIdle, boolean grpc) {
+    ProbeResult probe(ProxyRoute route, ProbeMethod method, boolean onlyIfIdle, boolean grpc) {
         String header = "Skep-Probe: " + config.get().getProbeKey() + "|" + (onlyIfIdle ? "idle" : "always")
                 + (grpc ? ",grpc|" : "|") + RouteMap.key(route);
         ProbeConnection reused = idle.pollFirst();
         try {
             if (reused != null) {
                 try {
-                    return exchange(reused, header);
+                    return exchange(reused, method, header);
                 } catch (IOException _) {
                     // HAProxy closes idle connections at a reload, and a reused one if the backend closes its own.
                 }
             }
-            return exchange(open(), header);
+            return exchange(open(), method, header);
         } catch (IOException _) {
             return null;
         }
     }
 
-    private @Nullable ProbeResult exchange(ProbeConnection connection, String header) throws IOException {
+    private @Nullable ProbeResult exchange(ProbeConnection connection, ProbeMethod method, String header)
+            throws IOException {
         boolean reusable = false;
         try {
             // No route has this name, so a proxy with another key forwards nothing.
-            ProbeConnection.Head head = connection.get("skep-probe", "/", header, TIMEOUT);
+            ProbeConnection.Head head = connection.exchange(method, "skep-probe", "/", header, TIMEOUT);
             reusable = connection.finish(head);
             ProbeResult result = result(head);
             return result == null

@@ -65,13 +65,46 @@ final class ProbeConnection implements AutoCloseable {
         }
     }
 
-    /** Requests a path from an application, without a proxy. */
-    static ProbeResult request(String address, int port, String path) {
+    /**
+     * Probes an application without a proxy.
+     *
+     * @param path for a method that sends a request
+     */
+    static ProbeResult send(ProbeMethod method, String address, int port, String path) {
+        return switch (method) {
+            case GET, OPTIONS -> request(method, address, port, path);
+            case HALF_CLOSE -> halfClose(address, port, RESPONSE_TIMEOUT);
+            case CONNECT -> knock(address, port);
+        };
+    }
+
+    static ProbeResult halfClose(String address, int port, Duration timeout) {
+        try (Socket socket = connect(address, port)) {
+            try {
+                socket.shutdownOutput();
+                socket.setSoTimeout((int) timeout.toMillis());
+                var _ = socket.getInputStream().read();
+            } catch (SocketTimeoutException e) {
+                return ProbeResult.notAnswered(e);
+            } catch (IOException _) {
+                // A reset is a response too.
+            }
+            return ProbeResult.PASSED;
+        } catch (IOException e) {
+            return ProbeResult.notConnected(e);
+        }
+    }
+
+    private static ProbeResult request(ProbeMethod method, String address, int port, String path) {
         try (ProbeConnection connection = new ProbeConnection(connect(address, port))) {
             String host = (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
             try {
-                Head head = connection.get(
-                        host, path, "User-Agent: Skep-Probe\r\nAccept: */*\r\nConnection: close", RESPONSE_TIMEOUT);
+                Head head = connection.exchange(
+                        method,
+                        host,
+                        path,
+                        "User-Agent: Skep-Probe\r\nAccept: */*\r\nConnection: close",
+                        RESPONSE_TIMEOUT);
                 connection.drain();
                 return ProbeResult.of(head.status());
             } catch (IOException e) {
@@ -82,11 +115,11 @@ final class ProbeConnection implements AutoCloseable {
         }
     }
 
-    Head get(String host, String path, String headers, Duration timeout) throws IOException {
+    Head exchange(ProbeMethod method, String host, String path, String headers, Duration timeout) throws IOException {
         received = 0;
         deadlineNanos = System.nanoTime() + timeout.toNanos();
         socket.getOutputStream()
-                .write(("GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\n" + headers + "\r\n\r\n")
+                .write((method + " " + path + " HTTP/1.1\r\nHost: " + host + "\r\n" + headers + "\r\n\r\n")
                         .getBytes(StandardCharsets.US_ASCII));
         Head head = readHead();
         while (head.status() < 200 && head.status() != 101) {

@@ -1,7 +1,6 @@
 package io.skep.proxy;
 
 import io.skep.wire.BackendFailure.Kind;
-import io.skep.wire.RouteProbe;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
@@ -35,11 +34,14 @@ record ProbeResult(@Nullable Kind failure, int status, boolean clientsServed) {
         return failed(cause instanceof SocketTimeoutException ? Kind.NO_RESPONSE : Kind.INVALID_RESPONSE);
     }
 
-    /**
-     * Returns whether a working application may fail like this, as with a long poll, or an API without a start page.
-     */
-    boolean mayBeNormal(RouteProbe probe) {
-        return !probe.getChosen() && (failure == Kind.NO_RESPONSE || failure == Kind.INVALID_RESPONSE || status == 500);
+    /** Returns whether the application may have counted the probe as a failed login. */
+    boolean isDenial() {
+        return status == 401 || isRejection();
+    }
+
+    /** Returns whether the status is one with which applications lock clients out. */
+    boolean isRejection() {
+        return status == 403 || status == 429;
     }
 
     boolean isUnconnected() {

@@ -1,10 +1,11 @@
 package io.skep.proxy;
 
 import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Doubt;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,8 +73,8 @@ final class ProbeRunner {
         return series.isFailing();
     }
 
-    synchronized Optional<BackendFailure> failure(Predicate<ProbeResult> mayBeNormal) {
-        return Optional.ofNullable(series.failure(mayBeNormal))
+    synchronized Optional<BackendFailure> failure(Function<ProbeResult, Doubt> doubts) {
+        return Optional.ofNullable(series.failure(doubts))
                 .map(failure -> subject.toBuilder().mergeFrom(failure).build());
     }
 }

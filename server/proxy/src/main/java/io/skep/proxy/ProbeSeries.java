@@ -3,7 +3,7 @@ package io.skep.proxy;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Doubt;
 import io.skep.wire.BackendFailure.Kind;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,10 +88,10 @@ final class ProbeSeries {
     /**
      * Returns the failure to report, without its subject.
      *
-     * @param mayBeNormal whether a working application could give a result
+     * @param doubts returns why a working application could give a result
      */
     @Nullable
-    BackendFailure failure(Predicate<ProbeResult> mayBeNormal) {
+    BackendFailure failure(Function<ProbeResult, Doubt> doubts) {
         ProbeResult result = lasting == null ? intermittent : lasting;
         if (result == null || result.failure() == null) {
             return null;
@@ -99,12 +99,12 @@ final class ProbeSeries {
         BackendFailure.Builder failure =
                 BackendFailure.newBuilder().setKind(result.failure()).setStatus(result.status());
         if (lasting == null) {
-            failure.setDoubt(Doubt.INTERMITTENT);
-        } else if (disputed) {
-            failure.setDoubt(Doubt.CLIENTS_SERVED);
-        } else if (mayBeNormal.test(result)) {
-            failure.setDoubt(Doubt.NEVER_PASSED);
+            return failure.setDoubt(Doubt.INTERMITTENT).build();
         }
-        return failure.build();
+        Doubt doubt = doubts.apply(result);
+        // Clients that are served only confirm that an application has no start page.
+        boolean lacksPage = doubt == Doubt.NEVER_PASSED && result.status() == 500;
+        return failure.setDoubt(disputed && !lacksPage ? Doubt.CLIENTS_SERVED : doubt)
+                .build();
     }
 }

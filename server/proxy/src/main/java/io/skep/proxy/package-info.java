@@ -4,7 +4,7 @@
  * <ul>
  *   <li>{@link NodeProxy}, {@link ProxyRenderer}, {@link Haproxy}: renders HAProxy's configuration; starts, adopts and
  *       updates the process.
- *   <li>{@link BackendMonitor}, {@link RouteWatch}, {@link ProbeClient}, {@link ProbeSeries}: probes routes, declared
+ *   <li>{@link BackendMonitor}, {@link AppProber}, {@link ProbeBackoff}, {@link ProbeSeries}: probes routes, declared
  *       ports and another node's proxy. See docs/internals/networking.md#probes.
  *   <li>{@link DeviceRenderer}, {@link DeviceCheck}, {@link DeviceDiagnosis}: a device's {@code Host} and redirects;
  *       finds the setting that a failing device needs.

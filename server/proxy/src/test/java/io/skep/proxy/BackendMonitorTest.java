@@ -27,8 +27,6 @@ class BackendMonitorTest {
 
     private final ProbeLab lab;
     private final AtomicInteger reports = new AtomicInteger();
-    private ProbePlan plan = ProbeLab.ALONE;
-    private long now;
 
     BackendMonitorTest(@TempDir Path root) throws IOException {
         lab = new ProbeLab(root);
@@ -40,21 +38,9 @@ class BackendMonitorTest {
         lab.stop();
     }
 
-    private List<String> after(int seconds) throws InterruptedException {
-        for (long end = now + seconds; now < end; now += BackendMonitor.STEP_SECONDS) {
-            lab.monitor.step(plan, now);
-            lab.monitor.settle();
-        }
-        return lab.monitor.failures().stream()
-                .map(each -> (each.getServiceId() + " " + each.getSource() + " " + each.getKind() + " "
-                                + each.getDoubt())
-                        .strip())
-                .toList();
-    }
-
     @Test
     void anySaneResponsePasses() throws Exception {
-        for (int status : List.of(200, 302, 400, 401, 404, 426, 501)) {
+        for (int status : List.of(200, 302, 400, 404, 426, 501)) {
             lab.route("s" + status, response(status + " Any", "text"));
         }
         lab.route("large", response("200 OK", "x".repeat(200_000)));
@@ -63,7 +49,7 @@ class BackendMonitorTest {
         lab.route("stream", "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n" + HANG);
         lab.route("sticky", OK).getOptionsBuilder().setSticky(true);
         lab.start();
-        assertThat(after(60)).isEmpty();
+        assertThat(lab.after(60)).isEmpty();
         assertThat(reports).hasValue(0);
         assertThat(lab.requests).hasSize(3 * lab.config.getRoutesCount());
 
@@ -82,8 +68,8 @@ class BackendMonitorTest {
         lab.route("refusing", "").setAddresses(0, "127.0.0.2");
         lab.route("starting", response("503 Service Unavailable", "starting"));
         lab.start();
-        assertThat(after(30)).isEmpty();
-        assertThat(after(5))
+        assertThat(lab.after(30)).isEmpty();
+        assertThat(lab.after(5))
                 .containsExactly(
                         "alert ROUTE INVALID_RESPONSE NEVER_PASSED",
                         "buggy ROUTE ERROR_STATUS NEVER_PASSED",
@@ -94,10 +80,10 @@ class BackendMonitorTest {
                         "refusing ROUTE REFUSED NONE",
                         "starting ROUTE ERROR_STATUS NONE");
         reports.set(0);
-        assertThat(after(60)).hasSize(8);
+        assertThat(lab.after(60)).hasSize(8);
         assertThat(reports).hasValue(0);
         lab.responses.replaceAll((_, _) -> OK);
-        assertThat(after(10)).containsExactly("refusing ROUTE REFUSED NONE");
+        assertThat(lab.after(10)).containsExactly("refusing ROUTE REFUSED NONE");
     }
 
     @Test
@@ -105,7 +91,7 @@ class BackendMonitorTest {
         lab.route("hung", HANG);
         lab.route("stalled", "HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\nstart" + HANG);
         lab.start(Duration.ofMillis(300));
-        assertThat(after(15))
+        assertThat(lab.after(15))
                 .containsExactly("hung ROUTE NO_RESPONSE NEVER_PASSED", "stalled ROUTE NO_RESPONSE NEVER_PASSED");
     }
 
@@ -141,42 +127,44 @@ class BackendMonitorTest {
                         "x-forwarded-host: app.lab.home",
                         "x-forwarded-proto: https",
                         "connection: close");
-        assertThat(after(5)).isEmpty();
+        assertThat(lab.after(5)).isEmpty();
         lab.responses.put("app", BUG);
-        assertThat(after(50)).containsExactly("app ROUTE ERROR_STATUS NONE");
+        assertThat(lab.after(50)).containsExactly("app ROUTE ERROR_STATUS NONE");
     }
 
     @Test
     void goodResponsesSkipProbesAndErrorsStartThem() throws Exception {
         lab.route("busy", OK);
-        lab.route("odd", BUG);
+        lab.route("odd", OK);
         lab.route("picky", OK);
         lab.responses.putAll(Map.of("picky/broken", BUG, "odd/api", OK));
         lab.start();
-        assertThat(after(5)).isEmpty();
+        assertThat(lab.after(5)).isEmpty();
+        lab.responses.put("odd", BUG);
+        assertThat(lab.after(20)).isEmpty();
         lab.requests.clear();
         for (int i = 0; i < 4; i++) {
             assertThat(lab.curl("busy", "/page") + lab.curl("odd", "/api")).doesNotContain("bug");
             assertThat(lab.curl("picky", "/broken")).endsWith("bug");
-            var _ = after(10);
+            var _ = lab.after(10);
         }
-        assertThat(after(0)).containsExactly("odd ROUTE ERROR_STATUS CLIENTS_SERVED", "picky CLIENTS UNKNOWN NONE");
+        assertThat(lab.after(0)).containsExactly("odd ROUTE ERROR_STATUS CLIENTS_SERVED", "picky CLIENTS UNKNOWN NONE");
         assertThat(lab.requests)
                 .filteredOn(head -> head.contains("Skep-Probe"))
                 .noneMatch(head -> head.contains("busy"))
                 .anyMatch(head -> head.contains("picky"));
-        assertThat(after(75)).containsExactly("odd ROUTE ERROR_STATUS CLIENTS_SERVED");
+        assertThat(lab.after(75)).containsExactly("odd ROUTE ERROR_STATUS CLIENTS_SERVED");
     }
 
     @Test
     void aProxyThatIsNotCoveredIsProbedAfterAClientsError() throws Exception {
         ProbePlan.Proxy uncovered = ProbeLab.SELF.toBuilder().setCovered(false).build();
-        plan = ProbePlan.newBuilder().setSelf(uncovered).setPeer(uncovered).build();
+        lab.plan = ProbePlan.newBuilder().setSelf(uncovered).setPeer(uncovered).build();
         lab.route("app", response("502 Bad Gateway", "down"));
         lab.start();
-        assertThat(after(60)).isEmpty();
+        assertThat(lab.after(60)).isEmpty();
         assertThat(lab.curl("app", "/")).endsWith("down");
-        assertThat(after(35)).containsExactly("app ROUTE ERROR_STATUS NONE");
+        assertThat(lab.after(35)).containsExactly("app ROUTE ERROR_STATUS NONE");
     }
 
     @Test
@@ -185,11 +173,11 @@ class BackendMonitorTest {
         lab.start();
         for (int i = 0; i < 20; i++) {
             lab.responses.put("app", i % 2 == 0 ? BUG : OK);
-            var _ = after(5);
+            var _ = lab.after(5);
         }
-        assertThat(after(0)).containsExactly("app ROUTE ERROR_STATUS INTERMITTENT");
+        assertThat(lab.after(0)).containsExactly("app ROUTE ERROR_STATUS INTERMITTENT");
         assertThat(reports).hasValue(1);
-        assertThat(after(50)).isEmpty();
+        assertThat(lab.after(50)).isEmpty();
     }
 
     @Test
@@ -200,19 +188,21 @@ class BackendMonitorTest {
                 .getProbeBuilder()
                 .clearPath();
         lab.start();
-        assertThat(after(5)).isEmpty();
+        assertThat(lab.after(5)).isEmpty();
         assertThat(lab.requests.take()).isEmpty();
         lab.application.close();
-        assertThat(after(70)).containsExactly("ROUTE REFUSED NONE");
+        assertThat(lab.after(70)).containsExactly("ROUTE REFUSED NONE");
     }
 
     @Test
     void anUnreachablePeerIsReportedAndHidesNothing() throws Exception {
         // HAProxy rejects connections to the backends' range.
-        plan = plan.toBuilder().setPeer(ProbeLab.proxy("elm", "127.128.0.1")).build();
+        lab.plan = lab.plan.toBuilder()
+                .setPeer(ProbeLab.proxy("elm", "127.128.0.1"))
+                .build();
         lab.route("app", response("502 Bad Gateway", "down"));
         lab.start();
-        var _ = after(75);
+        var _ = lab.after(75);
         assertThat(lab.monitor.failures())
                 .extracting(each -> each.getSource() + " " + each.getViaNodeId())
                 .containsOnly("LISTENER elm", "ROUTE oak");
@@ -223,26 +213,89 @@ class BackendMonitorTest {
         lab.config.clearCertificates();
         lab.route("app", response("502 Bad Gateway", "down"));
         lab.start();
-        assertThat(after(35)).containsExactly("app ROUTE ERROR_STATUS NONE");
+        assertThat(lab.after(35)).containsExactly("app ROUTE ERROR_STATUS NONE");
     }
 
     @Test
-    void aDeclaredPortThatDeniesIsRarelyRequested() throws Exception {
-        ProbePlan.Builder withPort = plan.toBuilder();
+    void aDeclaredPortThatDeniesGetsOnlyConnections() throws Exception {
+        ProbePlan.Builder withPort = lab.plan.toBuilder();
         withPort.addPortsBuilder()
                 .setServiceId("app")
                 .setAddress("127.0.0.1")
                 .setPort(lab.application.getLocalPort())
                 .getProbeBuilder()
                 .setPath("/");
-        plan = withPort.build();
+        lab.plan = withPort.build();
         lab.responses.put("/", OK);
-        assertThat(after(5)).isEmpty();
+        assertThat(lab.after(5)).isEmpty();
         lab.responses.put("/", BUG);
-        assertThat(after(50)).containsExactly("app PORT ERROR_STATUS NONE");
+        assertThat(lab.after(50)).containsExactly("app PORT ERROR_STATUS NONE");
         lab.responses.put("/", response("401 Unauthorized", ""));
         lab.requests.clear();
-        assertThat(after(660)).isEmpty();
-        assertThat(lab.requests).filteredOn(head -> !head.isEmpty()).hasSize(1);
+        assertThat(lab.after(660)).isEmpty();
+        assertThat(requestLines()).containsExactly("GET / HTTP/1.1", "OPTIONS / HTTP/1.1");
+    }
+
+    private List<String> requestLines() {
+        return lab.requests.stream().flatMap(head -> head.lines().limit(1)).toList();
+    }
+
+    @Test
+    void aRouteThatHasAlwaysDeniedPassesAndGetsOnlyConnections() throws Exception {
+        for (int status : List.of(401, 403, 429)) {
+            lab.route("s" + status, response(status + " Denied", ""));
+        }
+        lab.start();
+        assertThat(lab.after(120)).isEmpty();
+        assertThat(reports).hasValue(0);
+        assertThat(requestLines()).hasSize(2 * 3);
+        lab.application.close();
+        assertThat(lab.after(55)).hasSize(3).allMatch(failure -> failure.endsWith("ROUTE REFUSED NONE"));
+    }
+
+    @Test
+    void onlyALastingChangeToARejectionIsReported() throws Exception {
+        lab.route("app", OK);
+        lab.start();
+        assertThat(lab.after(20)).isEmpty();
+        lab.responses.put("app", response("429 Too Many Requests", ""));
+        assertThat(lab.after(25)).isEmpty();
+        lab.responses.put("app", OK);
+        assertThat(lab.after(120)).isEmpty();
+        assertThat(reports).hasValue(0);
+
+        lab.responses.put("app", response("403 Forbidden", ""));
+        lab.requests.clear();
+        assertThat(lab.after(60)).containsExactly("app ROUTE ERROR_STATUS ONLY_PROBES");
+        assertThat(requestLines()).hasSize(2);
+        assertThat(lab.curl("app", "/")).startsWith("HTTP/1.1 403");
+        assertThat(lab.after(5)).containsExactly("app ROUTE ERROR_STATUS NONE");
+    }
+
+    @Test
+    void anAppWithoutAStartPageDiffersFromOneThatHasBroken() throws Exception {
+        lab.route("broken", OK);
+        lab.route("hooks", BUG);
+        lab.responses.put("hooks/event", OK);
+        lab.start();
+        assertThat(lab.after(5)).isEmpty();
+        lab.responses.put("broken", BUG);
+        lab.restartMonitor();
+        for (int i = 0; i < 4; i++) {
+            assertThat(lab.curl("hooks", "/event", "-dpush")).startsWith("HTTP/1.1 200");
+            var _ = lab.after(10);
+        }
+        List<String> usual = List.of("broken ROUTE ERROR_STATUS NONE", "hooks ROUTE ERROR_STATUS NEVER_PASSED");
+        assertThat(lab.after(0)).isEqualTo(usual);
+
+        lab.responses.put("hooks/event", BUG);
+        for (int i = 0; i < 4; i++) {
+            assertThat(lab.curl("hooks", "/event", "-dpush")).startsWith("HTTP/1.1 500");
+            var _ = lab.after(10);
+        }
+        assertThat(lab.after(0)).contains("hooks ROUTE ERROR_STATUS CLIENTS_SERVED");
+        lab.responses.put("hooks/event", OK);
+        assertThat(lab.curl("hooks", "/event", "-dpush")).startsWith("HTTP/1.1 200");
+        assertThat(lab.after(5)).isEqualTo(usual);
     }
 }

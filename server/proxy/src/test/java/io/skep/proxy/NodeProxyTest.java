@@ -62,7 +62,8 @@ class NodeProxyTest {
     }
 
     private static NodeProxy open(String program, Path directory, NodeConditions conditions) {
-        NodeProxy opened = new NodeProxy(program, directory, List.of(), _ -> {}, Map::of, conditions);
+        NodeProxy opened = new NodeProxy(
+                program, directory, directory.resolveSibling("probes"), List.of(), _ -> {}, Map::of, conditions);
         opened.resume();
         return opened;
     }

@@ -52,11 +52,15 @@ final class ProbeLab {
     final ServerSocket application = new ServerSocket(0, 200, InetAddress.getLoopbackAddress());
     final ProxyConfig.Builder config = ProxyConfig.newBuilder().setProbeKey(KEY);
     final Path directory;
-    final BackendMonitor monitor;
+    BackendMonitor monitor;
+    ProbePlan plan = ALONE;
+
+    /** The virtual time, in seconds. */
+    long now;
 
     ProbeLab(Path root) throws IOException {
         directory = root.resolve("proxy");
-        monitor = new BackendMonitor(directory, Map::of, Optional::of, _ -> false);
+        monitor = newMonitor(directory);
         try (ServerSocket one = new ServerSocket(0);
                 ServerSocket other = new ServerSocket(0)) {
             config.getSettingsBuilder()
@@ -70,6 +74,30 @@ final class ProbeLab {
                 .setChainPemBytes(any.certificatePem())
                 .setKeyPemBytes(any.keyPem());
         Thread.ofVirtual().start(this::accept);
+    }
+
+    private static BackendMonitor newMonitor(Path directory) {
+        return new BackendMonitor(directory, directory.resolveSibling("probes"), Map::of, Optional::of, _ -> false);
+    }
+
+    /** As a restart of the daemon does. */
+    void restartMonitor() {
+        monitor.close();
+        monitor = newMonitor(directory);
+        monitor.watch(config.build(), Map.of());
+    }
+
+    /** Probes for a time, and returns the failures. */
+    List<String> after(int seconds) throws InterruptedException {
+        for (long end = now + seconds; now < end; now += BackendMonitor.STEP_SECONDS) {
+            monitor.step(plan, now);
+            monitor.settle();
+        }
+        return monitor.failures().stream()
+                .map(each -> (each.getServiceId() + " " + each.getSource() + " " + each.getKind() + " "
+                                + each.getDoubt())
+                        .strip())
+                .toList();
     }
 
     static ProbePlan.Proxy proxy(String node, String address) {

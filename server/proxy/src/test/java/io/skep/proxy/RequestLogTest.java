@@ -48,6 +48,7 @@ class RequestLogTest {
         proxy = new NodeProxy(
                 System.getProperty("skep.haproxy", "haproxy"),
                 root.resolve("proxy"),
+                root.resolve("probes"),
                 List.of(),
                 _ -> {},
                 Map::of,

@@ -100,7 +100,8 @@ class RouteOptionsTest {
                 .setHttpPort(http)
                 .setHttpsPort(https)
                 .setLanDomain("home");
-        proxy = new NodeProxy(PROGRAM, root.resolve("proxy"), List.of(), _ -> {}, Map::of, conditions);
+        proxy = new NodeProxy(
+                PROGRAM, root.resolve("proxy"), root.resolve("probes"), List.of(), _ -> {}, Map::of, conditions);
     }
 
     private static int reserve(List<ServerSocket> sockets) throws IOException {

@@ -280,6 +280,8 @@ public enum FindingCode {
     PROXY_CLIENT_ERRORS(Category.PROXY),
     /** The probe of a published port fails, or that of a route through one node. */
     PROBE_FAILED(Category.PROXY),
+    /** A start page has always responded with 500, which is normal for some applications. */
+    PROBE_NEVER_PASSED(Category.PROXY),
 
     /** The API's server or CA certificate expires soon, or has expired. */
     API_CERTIFICATE_EXPIRY(Category.CERTIFICATE),

@@ -213,6 +213,7 @@ public final class ClusterStatus {
             ServiceHealth health = ServiceHealth.of(state, service, now);
             if (health.state() == ServiceHealth.State.HEALTHY) {
                 healthy++;
+                ProbeFindings.notice(state, service).ifPresent(findings::add);
             } else if (health.plannedStop() != null) {
                 findings.add(new Finding(
                                 FindingCode.SERVICE_INTERRUPTED,

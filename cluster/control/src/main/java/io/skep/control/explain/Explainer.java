@@ -146,6 +146,8 @@ public final class Explainer {
         if (!health.outages().isEmpty()) {
             ProbeFindings.explain(state, visible, each -> each.getServiceId().equals(service.getId()), findings);
         }
+        ProbeFindings.notice(state, service)
+                .ifPresent(notice -> findings.add(DisplayFormat.serviceName(service), notice));
         addDeployment(service, health, findings);
         return new Explanation(
                 "service",

@@ -6,7 +6,9 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.NodeCondition;
 import io.skep.common.ShellWords;
+import io.skep.common.label.SkepLabel;
 import io.skep.common.network.FirewallAdvice;
+import io.skep.control.proxy.ProbeLabel;
 import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
@@ -29,9 +31,28 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The results of probes that are not about a task: devices, the proxies' own ports, and clients' errors. */
+/** The results of probes that are not about a task: notices, devices, the proxies' own ports, and clients' errors. */
 final class ProbeFindings {
+    static final Hint CHOOSE_PATH = new Hint(
+            "if the application works, set the label " + SkepLabel.PROBE.key() + " to a path that responds, or to off",
+            "");
+
     private ProbeFindings() {}
+
+    /** Returns a notice if a service's probes cannot tell whether it works. */
+    static Optional<Finding> notice(ClusterState state, Service service) {
+        ProbeVerdict verdict =
+                service.getSpec().hasProxy() || ProbeLabel.isOn(service) ? ProbeVerdict.of(state, service) : null;
+        return verdict == null || !verdict.harmless()
+                ? Optional.empty()
+                : Optional.of(new Finding(
+                        FindingCode.PROBE_NEVER_PASSED,
+                        Severity.NOTICE,
+                        FindingSubjects.of(service),
+                        "its start page responds with 500; no probe has passed yet, so that may be normal",
+                        new Hint("check its logs", "skep logs " + ShellWords.quote(DisplayFormat.serviceName(service))),
+                        CHOOSE_PATH));
+    }
 
     /** @param routes those that the caller may see */
     static List<Finding> of(ClusterState state, ClusterState visible, List<ProxyRoute> routes, Instant now) {

@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param failure the report that says most
  * @param limit empty if every probe fails beyond doubt; otherwise a clause that says why clients may still be served
+ * @param harmless whether the only failure is a start page that has always responded with 500, like that of an
+ *     application that only receives webhooks
  */
-record ProbeVerdict(BackendFailure failure, String limit) {
+record ProbeVerdict(BackendFailure failure, String limit, boolean harmless) {
     private static final Comparator<BackendFailure> ORDER = Comparator.comparing(
                     (BackendFailure each) -> each.getSource() == Source.TRAFFIC)
+            .thenComparing(ProbeVerdict::isHarmless)
             .thenComparingInt(BackendFailure::getDoubtValue)
             .thenComparing(BackendFailure::getMaybeStarting)
             .thenComparingInt(BackendFailure::getKindValue)
@@ -70,7 +73,9 @@ record ProbeVerdict(BackendFailure failure, String limit) {
                         .filter(each -> each.getSource() == Source.TRAFFIC)
                         .min(ORDER)
                         .map(each -> new ProbeVerdict(
-                                each, proxies.isEmpty() ? "" : "only a node with an earlier release reports that"))
+                                each,
+                                proxies.isEmpty() ? "" : "only a node with an earlier release reports that",
+                                false))
                         .orElse(null);
     }
 
@@ -102,6 +107,8 @@ record ProbeVerdict(BackendFailure failure, String limit) {
             limit = "other requests succeed";
         } else if (current.stream().anyMatch(each -> each.getDoubt() == Doubt.INTERMITTENT)) {
             limit = "only some of the probes fail";
+        } else if (first.getDoubt() == Doubt.ONLY_PROBES) {
+            limit = "it may reject only the probes";
         } else if (first.getDoubt() != Doubt.NONE) {
             limit = "no probe has passed yet, so that may be normal";
         } else if (failed.size() < expected.size()) {
@@ -110,7 +117,11 @@ record ProbeVerdict(BackendFailure failure, String limit) {
                 .anyMatch(each -> !failed.getOrDefault(each.getKey(), Set.of()).containsAll(each.getValue()))) {
             limit = "only through some nodes";
         }
-        return new ProbeVerdict(first, limit);
+        return new ProbeVerdict(first, limit, isHarmless(first));
+    }
+
+    private static boolean isHarmless(BackendFailure failure) {
+        return failure.getDoubt() == Doubt.NEVER_PASSED && failure.getStatus() == 500;
     }
 
     private static String target(BackendFailure failure) {

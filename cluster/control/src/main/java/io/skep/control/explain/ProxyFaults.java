@@ -72,7 +72,9 @@ final class ProxyFaults {
         this.rules = ProxyRules.of(service.getSpec());
         ProbeVerdict probed = routed || ProbeLabel.isOn(service) ? ProbeVerdict.of(state, service) : null;
         this.verdict =
-                probed == null || isInterrupted(state, service, hasAnswered(probed.failure()), now) ? null : probed;
+                probed == null || probed.harmless() || isInterrupted(state, service, hasAnswered(probed.failure()), now)
+                        ? null
+                        : probed;
     }
 
     /** Returns whether a backup, a restore or a move has stopped or paused the service, or its stack's database. */
@@ -210,13 +212,14 @@ final class ProxyFaults {
             return null;
         }
         List<Hint> hints = new ArrayList<>(fault.hints());
+        if (failure.getStatus() == 403 || failure.getStatus() == 429) {
+            hints.add(new Hint(
+                    "it used to respond otherwise, so it may have locked clients out after failed logins", ""));
+        }
         if (failure.getDoubt() == Doubt.NEVER_PASSED
                 || failure.getDoubt() == Doubt.CLIENTS_SERVED
                 || failure.getKind() == Kind.ERROR_STATUS) {
-            hints.add(new Hint(
-                    "if the application works, set the label " + SkepLabel.PROBE.key()
-                            + " to a path that responds, or to off",
-                    ""));
+            hints.add(ProbeFindings.CHOOSE_PATH);
         }
         return new Symptom(
                 Finding.of(fault.code(), verdict.qualify(fault.message()), hints)

@@ -53,12 +53,19 @@ public record ProbeRing(List<Node> nodes) {
         return nodes.subList(0, Math.min(nodes.size(), COVERED_MAX));
     }
 
-    /** Returns each member's plan, by its ID. */
-    public Map<String, ProbePlan> plans(List<DeclaredPort> ports) {
+    /**
+     * Returns each member's plan, by its ID.
+     *
+     * @param oldestTasks as in {@link ProbePlan}
+     */
+    public Map<String, ProbePlan> plans(List<DeclaredPort> ports, Map<String, String> oldestTasks) {
         Map<String, ProbePlan.Builder> byPeer = new LinkedHashMap<>();
         Map<String, ProbePlan.Builder> bySelf = new LinkedHashMap<>();
         for (int i = 0; i < nodes.size(); i++) {
-            ProbePlan.Builder plan = ProbePlan.newBuilder().setSelf(proxy(i)).setPeer(proxy((i + 1) % nodes.size()));
+            ProbePlan.Builder plan = ProbePlan.newBuilder()
+                    .setSelf(proxy(i))
+                    .setPeer(proxy((i + 1) % nodes.size()))
+                    .putAllOldestTasks(oldestTasks);
             byPeer.put(plan.getPeer().getNodeId(), plan);
             bySelf.put(plan.getSelf().getNodeId(), plan);
         }

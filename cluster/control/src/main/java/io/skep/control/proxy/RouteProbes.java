@@ -3,6 +3,7 @@ package io.skep.control.proxy;
 import io.skep.common.Digests;
 import io.skep.common.network.ProxySyntax;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
 import io.skep.wire.ExternalRoute;
@@ -13,7 +14,9 @@ import io.skep.wire.RouteProbe;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
+import io.skep.wire.Task;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.TreeMap;
@@ -40,6 +43,18 @@ public final class RouteProbes {
                 || (service.getSpec().hasReplicated()
                         && service.getSpec().getReplicated().getReplicas() == 0)
                 || (update != null && update.getPhaseValue() > StackUpdate.Phase.PREPARING_VALUE);
+    }
+
+    /** Returns the ID of a service's oldest running task; empty if it has none, or nothing to probe. */
+    public static String oldestTask(ClusterState state, String serviceId) {
+        Service service = state.services().get(serviceId);
+        return service == null || !(service.getSpec().hasProxy() || ProbeLabel.isOn(service))
+                ? ""
+                : state.tasksOfService(serviceId).stream()
+                        .filter(TaskStates::isServing)
+                        .min(Comparator.comparing(TaskStates::createdAt).thenComparing(Task::getId))
+                        .map(Task::getId)
+                        .orElse("");
     }
 
     /** Returns the probes of a service, by the name of their route. */

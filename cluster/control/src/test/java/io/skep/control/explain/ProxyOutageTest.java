@@ -305,6 +305,59 @@ class ProxyOutageTest {
         assertThat(findings()).isEmpty();
     }
 
+    private void probeGets(String reporter, String via, int status, Doubt doubt) {
+        probeFails(reporter, via, doubt);
+        cluster.node(
+                reporter,
+                node -> node.getDescriptionBuilder()
+                        .getBackendFailuresBuilder(0)
+                        .setKind(BackendFailure.Kind.ERROR_STATUS)
+                        .setStatus(status));
+    }
+
+    @Test
+    void aStartPageThatHasAlwaysFailedWith500IsOnlyANotice() {
+        upgradeNodes();
+        probeGets("elm", "oak", 500, Doubt.NEVER_PASSED);
+        probeGets("oak", "elm", 500, Doubt.NEVER_PASSED);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.NOTICE);
+        assertThat(why()).anyMatch(text -> text.contains("its start page responds with 500"));
+        assertThat(AppObservations.of(cluster.state(), cluster.world.now()).values())
+                .extracting(AvailabilitySpan::getState)
+                .containsExactly(AvailabilitySpan.State.UP);
+
+        probeFails("oak", "elm", Doubt.NEVER_PASSED);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
+        probeGets("oak", "elm", 502, Doubt.NEVER_PASSED);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
+        probeGets("oak", "elm", 500, Doubt.CLIENTS_SERVED);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
+        probeGets("oak", "elm", 500, Doubt.NONE);
+        assertThat(onlyCause()).endsWith("with 500");
+    }
+
+    @Test
+    void aRejectionIsCriticalOnceClientsGetItToo() {
+        upgradeNodes();
+        probeGets("elm", "oak", 403, Doubt.ONLY_PROBES);
+        probeGets("oak", "elm", 403, Doubt.ONLY_PROBES);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.WARNING);
+        assertThat(String.join("\n", findings().getFirst().details()))
+                .contains("with 403 (it may reject only the probes)");
+        probeGets("oak", "elm", 403, Doubt.NONE);
+        assertThat(onlyCause()).endsWith("with 403");
+    }
+
+    @Test
+    void aNewReplicaIsNotTheOldestTask() {
+        String first = task().getId();
+        cluster.advance(STARTED);
+        cluster.update("web-id", spec -> spec.getReplicatedBuilder().setReplicas(5));
+        cluster.advance(STARTED);
+        assertThat(cluster.running("web-id")).hasSize(5);
+        assertThat(RouteProbes.oldestTask(cluster.state(), "web-id")).isEqualTo(first);
+    }
+
     @Test
     void eachNodeProbesTheOtherWithTheLabelsPathsAndPorts() {
         cluster.update(
@@ -323,8 +376,9 @@ class ProxyOutageTest {
         for (String value : List.of("9090/up", "/health, 90/up")) {
             label(value);
             ProbeLabel.check(cluster.state(), cluster.service("web-id").getSpec());
-            ProbePlan plan = Objects.requireNonNull(ring.plans(ring.ports(cluster.state(), cluster.service("web-id")))
-                    .get("oak"));
+            ProbePlan plan =
+                    Objects.requireNonNull(ring.plans(ring.ports(cluster.state(), cluster.service("web-id")), Map.of())
+                            .get("oak"));
             assertThat(plan.getPeer().getNodeId()).isEqualTo("elm");
             assertThat(plan.getPortsList())
                     .extracting(port -> port.getAddress() + ":" + port.getPort()

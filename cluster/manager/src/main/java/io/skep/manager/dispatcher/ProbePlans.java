@@ -1,7 +1,9 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.model.TaskStates;
 import io.skep.control.proxy.ProbeLabel;
 import io.skep.control.proxy.ProbeRing;
+import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
@@ -10,8 +12,11 @@ import io.skep.store.Kind;
 import io.skep.wire.ProbePlan;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the nodes' plans for probes once per change, for all sessions of a manager. Thread-safe. */
@@ -23,16 +28,30 @@ final class ProbePlans {
     private volatile List<Service> labeled = List.of();
     private Map<String, ProbePlan> plans = Map.of();
 
-    /** Returns whether a commit may change the declared ports. {@link ProxyConfigs} notices all other changes. */
+    /**
+     * Returns whether a commit may change the declared ports or the oldest tasks. {@link ProxyConfigs} notices all
+     * other changes.
+     */
     boolean isAffectedBy(Commit commit) {
+        Set<String> withChangedTasks = new HashSet<>();
         for (Event<?> event : commit.events()) {
             if (isLabeled(commit.after(), event.before())
                     || isLabeled(commit.after(), event.after())
                     || (!labeled.isEmpty() && (event.as(Kind.NODE) != null || event.as(Kind.STACK_UPDATE) != null))) {
                 return true;
             }
+            if (isServing(event.before()) != isServing(event.after())
+                    && (event.after() == null ? event.before() : event.after()) instanceof Task task) {
+                withChangedTasks.add(task.getServiceId());
+            }
         }
-        return false;
+        return withChangedTasks.stream()
+                .anyMatch(id -> !RouteProbes.oldestTask(commit.before(), id)
+                        .equals(RouteProbes.oldestTask(commit.after(), id)));
+    }
+
+    private static boolean isServing(@Nullable Object object) {
+        return object instanceof Task task && TaskStates.isServing(task);
     }
 
     private static boolean isLabeled(ClusterState state, @Nullable Object object) {
@@ -52,16 +71,27 @@ final class ProbePlans {
             sources = List.of();
             return null;
         }
-        List<?> latest = labeled.isEmpty()
-                ? List.of(state.nodes())
-                : List.of(state.nodes(), services, state.tasks(), state.table(Kind.STACK_UPDATE));
+        List<?> latest = List.of(state.nodes(), services, state.tasks(), state.table(Kind.STACK_UPDATE));
         if (!latest.equals(sources)) {
             ProbeRing ring = ProbeRing.of(state);
-            plans = ring.plans(labeled.stream()
-                    .flatMap(service -> ring.ports(state, service).stream())
-                    .toList());
+            plans = ring.plans(
+                    labeled.stream()
+                            .flatMap(service -> ring.ports(state, service).stream())
+                            .toList(),
+                    oldestTasks(state));
             sources = latest;
         }
         return plans.get(nodeId);
+    }
+
+    private static Map<String, String> oldestTasks(ClusterState state) {
+        Map<String, String> tasks = new TreeMap<>();
+        for (Service service : state.services().values()) {
+            String task = RouteProbes.oldestTask(state, service.getId());
+            if (!task.isEmpty()) {
+                tasks.put(service.getId(), task);
+            }
+        }
+        return tasks;
     }
 }

@@ -86,6 +86,49 @@ class ProbesTest {
                 .hasSize(1);
     }
 
+    @Test
+    void aDeniedProbeIsNotRepeatedAndAMissingStartPageIsANotice() {
+        ProxyLab cluster = new ProxyLab(lab, 1);
+        LabHost manager = cluster.manager();
+        manager.skep("proxy", "up").expect();
+        cluster.createScript(MOODY, "locked", "locked.home", "--env=STATUS=401");
+        cluster.createScript(MOODY, "hooks", "hooks.home", "--env=STATUS=500");
+        awaitNotice();
+        assertThat(findings()).isEmpty();
+        assertThat(manager.skep("logs", "locked").expect().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).endsWith("GET / Skep-Probe"),
+                        line -> assertThat(line).endsWith("OPTIONS / Skep-Probe"));
+        assertThat(manager.exec(
+                                "cat",
+                                manager.directory().resolve("data/probes").toString())
+                        .expect())
+                .as("through the routing mesh")
+                .startsWith("401\tHALF_CLOSE\t");
+
+        manager.docker("service", "update", "--detach", "--no-resolve-image", "--env-add=STATUS=200", "locked")
+                .expect();
+        Await.until(
+                "a request to the new task",
+                FINDING,
+                () -> manager.skep("logs", "locked")
+                                .expect()
+                                .lines()
+                                .filter(line -> line.contains("GET /"))
+                                .count()
+                        > 1,
+                () -> manager.skep("logs", "locked").out());
+    }
+
+    private void awaitNotice() {
+        Await.until(
+                "the notice",
+                FINDING,
+                () -> lab.host(1).skep("status", "--format=json").out().contains("probe_never_passed"),
+                () -> lab.host(1).skep("status").out());
+        lab.host(1).skep("status").expect();
+    }
+
     private static void block(LabHost host) {
         host.exec(
                         "nft",

@@ -1,0 +1,135 @@
+package io.skep.proxy;
+
+import io.skep.wire.BackendFailure;
+import io.skep.wire.BackendFailure.Doubt;
+import io.skep.wire.BackendFailure.Kind;
+import io.skep.wire.BackendFailure.Source;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Probes one route or declared port: regularly through one node, and a route also through this node's own proxy after
+ * its clients' errors. Only one thread at a time may call it.
+ */
+final class AppProber {
+    /**
+     * A node to probe through.
+     *
+     * @param regular false if only clients' errors start a probe
+     * @param own whether it is this node's proxy
+     */
+    record Via(String nodeId, ProbeTransport transport, boolean regular, boolean own) {}
+
+    private final Map<String, ProbeRunner> runners = new TreeMap<>();
+    private final ProbeTarget target;
+    private final ProbeBackoff backoff;
+    private boolean wasFailing;
+    private boolean clientsHaveFailed;
+    private boolean clientsConfirm;
+    private boolean clientsKeepFailing;
+
+    // Probes write these.
+    private volatile boolean triggered;
+    private volatile boolean hasStarted;
+
+    AppProber(ProbeTarget target, ProbeHistory history) {
+        this.target = target;
+        this.backoff = new ProbeBackoff(history, target.key());
+    }
+
+    boolean findsHangs() {
+        return !target.onlyConnects() && backoff.findsHangs();
+    }
+
+    /** Forgets the failures, because the probes now lead elsewhere. */
+    void reset() {
+        runners.clear();
+    }
+
+    /** Takes this node's view of the clients of a route. */
+    void observe(ClientTraffic traffic, String key) {
+        boolean failing = false;
+        for (ProbeRunner runner : runners.values()) {
+            failing |= runner.isFailing();
+        }
+        if (wasFailing && !failing) {
+            traffic.forget(key);
+        }
+        wasFailing = failing;
+        if (traffic.isTroubled(key)) {
+            triggered = true;
+            clientsHaveFailed = true;
+        }
+        boolean errors = traffic.keepsFailing(key);
+        if (errors || traffic.isRejected(key)) {
+            backoff.suspect();
+        }
+        clientsConfirm = failing
+                && !traffic.isServed(key)
+                && (clientsConfirm || errors || (backoff.isRejected() && traffic.wasRejected(key)));
+        clientsKeepFailing = !failing && errors;
+    }
+
+    /**
+     * Starts the probes that are due.
+     *
+     * @param oldestTasks the IDs of the services' oldest tasks, by those of the services
+     */
+    void step(long now, Semaphore permits, List<Via> vias, Map<String, String> oldestTasks)
+            throws InterruptedException {
+        backoff.setOldestTask(oldestTasks.getOrDefault(target.subject().getServiceId(), ""));
+        runners.keySet()
+                .removeIf(id -> vias.stream().noneMatch(via -> via.nodeId().equals(id)));
+        for (Via via : vias) {
+            ProbeRunner runner = runners.computeIfAbsent(
+                    via.nodeId(),
+                    id -> new ProbeRunner(target.subject().toBuilder().setViaNodeId(id)));
+            boolean suspect = runner.isSuspect() || (via.own() && triggered);
+            if (suspect || via.regular()) {
+                runner.startIfDue(now, permits, () -> probe(now, via, suspect));
+            }
+        }
+    }
+
+    private @Nullable ProbeResult probe(long now, Via via, boolean suspect) {
+        if (via.own()) {
+            triggered = false;
+        }
+        if (target.onlyConnects()) {
+            return via.transport().send(ProbeMethod.CONNECT, true);
+        }
+        ProbeResult result = backoff.probe(now, via.transport(), hasStarted && !suspect);
+        if (result != null && result.failure() == null) {
+            hasStarted = true;
+        }
+        return result;
+    }
+
+    void addFailures(List<BackendFailure> failures) {
+        for (ProbeRunner runner : runners.values()) {
+            runner.failure(this::doubt)
+                    .ifPresent(failure -> failures.add(failure.toBuilder()
+                            .setMaybeStarting(failure.getKind() == Kind.REFUSED
+                                    && target.inMesh()
+                                    && !hasStarted
+                                    && !clientsHaveFailed)
+                            .build()));
+        }
+        if (clientsKeepFailing) {
+            failures.add(target.subject().toBuilder().setSource(Source.CLIENTS).build());
+        }
+    }
+
+    private Doubt doubt(ProbeResult result) {
+        if (clientsConfirm) {
+            return Doubt.NONE;
+        }
+        if (result.isRejection()) {
+            return Doubt.ONLY_PROBES;
+        }
+        return !backoff.hasPassed() && target.mayBeNormal(result) ? Doubt.NEVER_PASSED : Doubt.NONE;
+    }
+}

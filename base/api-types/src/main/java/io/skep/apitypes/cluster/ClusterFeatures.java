@@ -15,4 +15,9 @@ public record ClusterFeatures(int level) {
     public boolean storesFiles() {
         return level >= 7;
     }
+
+    /** Returns whether the managers can keep a removed volume as old data. */
+    public boolean setsVolumesAside() {
+        return level >= 8;
+    }
 }

@@ -137,7 +137,7 @@ public record VolumeDetails(
      * @param node the node's name
      * @param nodeId the node's ID
      * @param status the role of this copy
-     * @param expiresAt when a stale copy is deleted automatically
+     * @param expiresAt when this old data is deleted automatically
      * @param size in bytes, if measured
      * @param diskSize about how many bytes a synchronous replica takes on its node's disk
      */

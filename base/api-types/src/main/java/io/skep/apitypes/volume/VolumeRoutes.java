@@ -42,6 +42,15 @@ public final class VolumeRoutes {
             .takes(StartedRename.Request.class)
             .returns(StartedRename.class);
 
+    /**
+     * Starts to rename one copy of an unused volume to {@code NAME.replaced-TIME}, which is deleted after seven days.
+     * No mount follows the data, so the next task starts empty.
+     */
+    public static final ApiRoute<None, SetAsideCopy.Request, SetAsideCopy> SET_ASIDE = ApiRoute.of(
+                    "POST", "/skep/volumes/{name}/set-aside")
+            .takes(SetAsideCopy.Request.class)
+            .returns(SetAsideCopy.class);
+
     /** Returns the status of a rename when it has ended, or after five seconds. */
     public static final ApiRoute<RenameDetails.Query, None, RenameDetails> RENAME_STATUS = ApiRoute.of(
                     "GET", "/skep/volumes/{name}/rename")

@@ -16,6 +16,7 @@ import io.skep.common.ByteSizes;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
 import io.skep.compose.deploy.StackVolumes;
+import io.skep.compose.deploy.VolumeSetAside;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -59,7 +60,8 @@ final class StackRemoveCommand implements Callable<Integer> {
 
     @Option(
             names = {"-v", "--volumes"},
-            description = "List the volumes that the stacks have created, ask, and delete them; also after a removal")
+            description = "List the volumes that the stacks have created, ask, and delete them; also after a removal."
+                    + " Without NAME or an answer on a terminal, their data is kept for 7 days")
     private boolean withVolumes;
 
     @Option(
@@ -81,13 +83,18 @@ final class StackRemoveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (names.stream().anyMatch(String::isBlank)) {
+            throw new IOException("a stack name is empty; name one from skep stack ls");
+        }
+        // A script's list of names may have been empty by mistake.
+        boolean keepsData = names.isEmpty() && (confirmed || !CommandContext.hasTerminal());
         if (names.isEmpty()) {
             names = List.of(StackTarget.ofDirectory(terminal));
         }
         try (StackApi api = new StackApi(daemon::connect)) {
             StackRemoval removal = new StackRemoval(api, terminal.clock(), output::print);
             if (withVolumes) {
-                removeWithVolumes(api, removal);
+                removeWithVolumes(api, removal, keepsData);
                 return 0;
             }
             for (String name : names) {
@@ -103,8 +110,12 @@ final class StackRemoveCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void removeWithVolumes(StackApi api, StackRemoval removal) throws IOException, InterruptedException {
+    private void removeWithVolumes(StackApi api, StackRemoval removal, boolean keepsData)
+            throws IOException, InterruptedException {
         StackVolumes volumes = StackVolumes.find(api, names);
+        if (keepsData) {
+            volumes.keepOldData();
+        }
         Set<String> deployed = new LinkedHashSet<>();
         for (String name : names) {
             if (removal.exists(name)) {
@@ -113,7 +124,12 @@ final class StackRemoveCommand implements Callable<Integer> {
                 throw StackRemoval.notFound(name);
             }
         }
-        list(volumes);
+        String deletion = "skep stack rm " + names.getFirst() + " --volumes";
+        if (keepsData && !volumes.deleted().isEmpty() && !api.features().setsVolumesAside()) {
+            throw new IOException("no stack is named, and only Skep 0.6.0 on all managers can keep its volumes as old"
+                    + " data; nothing was changed. To delete them for good, run: " + deletion);
+        }
+        list(volumes, keepsData);
         if (!confirmed && !volumes.deleted().isEmpty()) {
             Confirmation.require(terminal, "nothing was changed");
         }
@@ -122,7 +138,12 @@ final class StackRemoveCommand implements Callable<Integer> {
             var _ = removal.remove(name, timeout);
             reportRemoved(api, name);
         }
-        volumes.delete(output::print);
+        if (keepsData) {
+            volumes.setAside(new VolumeSetAside(api, terminal.clock(), timeout, output::print));
+            output.print("No stack was named, so no data was deleted. To delete it now, run: " + deletion);
+        } else {
+            volumes.delete(output::print);
+        }
     }
 
     /** The daemon deletes no volume that is in use, but a dump and {@code skep run} also need the services. */
@@ -148,7 +169,7 @@ final class StackRemoveCommand implements Callable<Integer> {
         });
     }
 
-    private void list(StackVolumes volumes) {
+    private void list(StackVolumes volumes, boolean keepsData) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("VOLUME", "NODE", "STATUS", "SIZE", "LAST BACKUP", "PATH"));
         for (VolumeDetails volume : volumes.deleted()) {
@@ -166,12 +187,15 @@ final class StackRemoveCommand implements Callable<Integer> {
         if (volumes.deleted().isEmpty()) {
             output.print("There is no volume to delete.");
         } else {
-            output.print("This deletes these volumes, with the copies that safe updates have made of them:");
+            output.print(
+                    keepsData
+                            ? "This removes these volumes, and keeps their data for 7 days as old data:"
+                            : "This deletes these volumes, with the copies that safe updates have made of them:");
             TextTable.lines(rows).forEach(terminal.out()::println);
         }
         for (VolumeDetails volume : volumes.deleted()) {
             // A read-only path is in an unpinned volume, and has nothing that the project lacks.
-            if (!volume.projectPath().isEmpty() && volume.kind() != VolumeDetails.Kind.LOCAL) {
+            if (!keepsData && !volume.projectPath().isEmpty() && volume.kind() != VolumeDetails.Kind.LOCAL) {
                 output.print(
                         volume.name() + " has the data of " + volume.projectPath()
                                 + ": what the app has written there is not in your directory, and is deleted. To keep it, run instead: skep compose down --volumes");

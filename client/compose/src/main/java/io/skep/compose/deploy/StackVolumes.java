@@ -78,6 +78,16 @@ public final class StackVolumes {
         Stream.of(deleted.keySet(), forgotten, undecided).forEach(each -> each.removeIf(names.negate()));
     }
 
+    /** Leaves out the volumes that are old data already. */
+    public void keepOldData() {
+        for (String name : List.copyOf(deleted.keySet())) {
+            if (SET_ASIDE.matcher(name).find()) {
+                deleted.remove(name);
+                kept.put(name, "it is old data");
+            }
+        }
+    }
+
     /** Returns whether a volume has the present data of one of a service's anonymous mounts. */
     public static boolean isAnonymousOf(String service, String volume) {
         return hasAnonymousName(service, volume) && !SET_ASIDE.matcher(volume).find();
@@ -237,7 +247,25 @@ public final class StackVolumes {
      * @throws IOException with those that are left
      */
     public void delete(Consumer<String> progress) throws IOException {
+        delete(progress, new ArrayList<>());
+    }
+
+    /**
+     * Deletes the volumes, but keeps their files as old data. A volume whose files cannot be kept stays as it is.
+     *
+     * @throws IOException with those that are left
+     */
+    public void setAside(VolumeSetAside oldData) throws IOException, InterruptedException {
         List<String> errors = new ArrayList<>();
+        for (String name : List.copyOf(deleted.keySet())) {
+            if (!oldData.run(name, declaredBy.getOrDefault(name, ""), errors)) {
+                deleted.remove(name);
+            }
+        }
+        delete(_ -> {}, errors);
+    }
+
+    private void delete(Consumer<String> progress, List<String> errors) throws IOException {
         Set<String> waiting = new HashSet<>();
         // Only its original leads to replaced data, so the original goes last, and stays if that data does.
         for (String name : new TreeSet<>(deleted.keySet()).reversed()) {

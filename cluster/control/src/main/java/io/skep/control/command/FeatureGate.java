@@ -348,6 +348,8 @@ public final class FeatureGate {
             return new Feature("repairing a volume", FeatureLevel.DATA_ACTIVITIES);
         } else if (change.getPeriodic().hasEnable()) {
             return new Feature("a periodic copy", FeatureLevel.DATA_ACTIVITIES);
+        } else if (change.getRename().hasSetAside()) {
+            return new Feature("keeping a removed volume as old data", FeatureLevel.SAFEGUARDS);
         } else if (change.hasRename()) {
             return new Feature("renaming a volume", FeatureLevel.OBSERVED_APPS);
         }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Marks the copies that moves left behind for deletion when their retention expires. It waits while the volume's owner
- * is not ready, because the copy may then be the only data that is left.
+ * is not ready, because the copy may then be the only data that is left. Data that {@linkplain SetAsideRecords was set
+ * aside} becomes such a copy when it expires.
  */
 public final class StaleCopyReaper implements Loop {
     private static final Duration RETRY_DELAY = Duration.ofHours(1);
@@ -37,7 +38,8 @@ public final class StaleCopyReaper implements Loop {
     }
 
     private void track(VolumeRecord volume) {
-        if (volume.getStaleCopiesList().stream().anyMatch(StaleCopy::hasExpiresAt)) {
+        if (volume.getStaleCopiesList().stream().anyMatch(StaleCopy::hasExpiresAt)
+                || SetAsideRecords.expiry(volume) != null) {
             expiring.add(volume.getName());
             changed = true;
         }
@@ -78,19 +80,19 @@ public final class StaleCopyReaper implements Loop {
             if (volume != null
                     && !VolumeRecords.isMoving(volume)
                     && !PeriodicCopies.set(volume).hasTakeover()
-                    && isReady(transaction.state().nodes().get(volume.getNodeId()))) {
+                    && (SetAsideRecords.hasExpired(volume)
+                            || isReady(transaction.state().nodes().get(volume.getNodeId())))) {
                 expire(transaction, now, volume);
             }
         }
     }
 
     private void expire(Transaction transaction, Instant now, VolumeRecord volume) {
-        VolumeRecord.Builder next = volume.toBuilder();
+        VolumeRecord.Builder next = releasedIfExpired(transaction.state(), now, volume).toBuilder();
         for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
             Instant expiry = ProtoTimes.instant(copy.getExpiresAt());
-            if (expiry.isAfter(now)) {
-                wake = wake == null || expiry.isBefore(wake) ? expiry : wake;
-            } else if (copy.hasExpiresAt()
+            if (isDue(now, expiry)
+                    && copy.hasExpiresAt()
                     && isReady(transaction.state().nodes().get(copy.getNodeId()))) {
                 copy.setDeleting(true);
             }
@@ -106,10 +108,37 @@ public final class StaleCopyReaper implements Loop {
         }
     }
 
+    private VolumeRecord releasedIfExpired(ClusterState state, Instant now, VolumeRecord volume) {
+        Instant expiry = SetAsideRecords.expiry(volume);
+        return expiry != null && isDue(now, expiry) && !isMounted(state, volume)
+                ? withExpiry(VolumeRecords.released(state, volume, now), volume.getNodeId(), now)
+                : volume;
+    }
+
+    private static boolean isMounted(ClusterState state, VolumeRecord volume) {
+        return VolumeRecords.serviceNames(state).containsKey(volume.getName());
+    }
+
+    /** Returns whether a time has come, and otherwise wakes up for it. */
+    private boolean isDue(Instant now, Instant time) {
+        if (time.isAfter(now) && (wake == null || time.isBefore(wake))) {
+            wake = time;
+        }
+        return !time.isAfter(now);
+    }
+
     /** Applies a node's report on the deletion of its copy. */
     public static void report(Transaction transaction, Instant now, VolumeRecord volume, VolumeReport report) {
         if (report.getState() == VolumeReport.State.SUCCEEDED) {
-            transaction.put(Kind.VOLUME, VolumeRecords.withoutCopy(volume, report.getNodeId()));
+            VolumeRecord left = VolumeRecords.withoutCopy(volume, report.getNodeId());
+            if (SetAsideRecords.hasExpired(left)
+                    && left.getStaleCopiesCount() == 0
+                    && !isMounted(transaction.state(), left)
+                    && !Activities.needRecord(transaction.state(), left.getName())) {
+                transaction.remove(Kind.VOLUME, left.getName());
+            } else {
+                transaction.put(Kind.VOLUME, left);
+            }
         } else if (report.getState() == VolumeReport.State.FAILED) {
             transaction.put(Kind.VOLUME, withExpiry(volume, report.getNodeId(), now.plus(RETRY_DELAY)));
         }

@@ -285,6 +285,7 @@ public final class RoutePermissions {
                 "POST /skep/volumes/{name}/release",
                 "GET /skep/volumes/{name}/rename",
                 "POST /skep/volumes/{name}/rename",
+                "POST /skep/volumes/{name}/set-aside",
                 "POST /skep/data/release",
                 "DELETE /skep/data",
                 "GET /system/df",

@@ -15,6 +15,7 @@ import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
+import io.skep.control.volume.SetAsideRecords;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.engine.volume.Volumes;
 import io.skep.store.ClusterState;
@@ -196,7 +197,10 @@ final class VolumeListing {
                 .filter(stale -> stale.getNodeId().equals(copy.nodeId()) && stale.hasExpiresAt())
                 .map(stale -> Times.of(stale.getExpiresAt()))
                 .findFirst()
-                .orElse(null);
+                .orElse(
+                        volume != null && volume.getNodeId().equals(copy.nodeId())
+                                ? SetAsideRecords.expiry(volume)
+                                : null);
         LocalVolume local = copy.local();
         return new VolumeDetails.Copy(
                 copy.node(),

@@ -182,7 +182,7 @@ final class VolumeRemoval {
     }
 
     /** Returns the IDs of the nodes with a replica or a periodic copy that only an administrator deletes. */
-    private static Stream<String> keepers(VolumeRecord volume) {
+    static Stream<String> keepers(VolumeRecord volume) {
         return Stream.concat(
                 Replicas.kept(volume).stream().map(RetiredReplica::getNodeId),
                 volume.getPeriodic().getAbandonedList().stream()

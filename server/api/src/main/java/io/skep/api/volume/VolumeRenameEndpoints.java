@@ -2,22 +2,28 @@ package io.skep.api.volume;
 
 import io.skep.api.backend.ActivityTurns;
 import io.skep.api.backend.ClusterProvider;
+import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.volume.RenameDetails;
+import io.skep.apitypes.volume.SetAsideCopy;
 import io.skep.apitypes.volume.StartedRename;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
+import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.rename.VolumeRenames;
 import io.skep.engine.volume.SharedDataSwap;
+import io.skep.engine.volume.Volumes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
+import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Command;
+import io.skep.wire.LocalVolume;
 import io.skep.wire.Node;
 import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeRecord;
@@ -45,6 +51,7 @@ final class VolumeRenameEndpoints {
         router.add(
                 VolumeRoutes.RENAME,
                 call -> start(ClusterVolumeEndpoints.name(call), call.body().name()));
+        router.add(VolumeRoutes.SET_ASIDE, call -> setAside(ClusterVolumeEndpoints.name(call), call.body()));
         router.add(VolumeRoutes.RENAME_STATUS, call -> inspect(ClusterVolumeEndpoints.name(call), call.query()));
     }
 
@@ -63,7 +70,11 @@ final class VolumeRenameEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         VolumeRecord volume = state.volumes().get(from);
         VolumeRename request = volume != null && VolumeRenames.isActive(volume)
-                ? volume.getRename().toBuilder().setFrom(from).setTo(to).build()
+                ? volume.getRename().toBuilder()
+                        .setFrom(from)
+                        .setTo(to)
+                        .clearSetAside()
+                        .build()
                 : request(state, from, to);
         return Command.newBuilder()
                 .setUpdateVolume(UpdateVolume.newBuilder().setName(from).setRename(request));
@@ -75,17 +86,75 @@ final class VolumeRenameEndpoints {
         if (inventory.error() != null) {
             throw new ApiException(409, "cannot rename volume " + from + ": " + inventory.error());
         }
-        String first = to.substring(0, Math.min(to.length(), KEPT_PREFIX_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
-        String kept = first;
-        for (int count = 2; !inventory.lacks(kept); count++) {
-            kept = first + "-" + count;
-        }
+        return request(state, inventory, from, to).build();
+    }
+
+    private static VolumeRename.Builder request(ClusterState state, Inventory inventory, String from, String to) {
         return VolumeRename.newBuilder()
                 .setFrom(from)
                 .setTo(to)
-                .setNodeId(node.getId())
-                .setKeptName(kept)
-                .build();
+                .setNodeId(inventory.node().getId())
+                .setKeptName(oldDataName(state, inventory, to));
+    }
+
+    private static String oldDataName(ClusterState state, Inventory inventory, String name) {
+        String first =
+                name.substring(0, Math.min(name.length(), KEPT_PREFIX_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
+        String free = first;
+        for (int count = 2; !inventory.lacks(free) || state.volumes().get(free) != null; count++) {
+            free = first + "-" + count;
+        }
+        return free;
+    }
+
+    private SetAsideCopy setAside(String name, SetAsideCopy.Request copy) throws InterruptedException {
+        if (copy.node().isEmpty()) {
+            throw new ApiException(400, "Node is required: the node whose copy becomes old data");
+        }
+        ClusterAccess cluster = clusterProvider.cluster();
+        ClusterState state = cluster.read();
+        VolumeRecords.requireUnused(state, name);
+        Node node = ObjectLookup.find(state, Kind.NODE, copy.node());
+        Inventory inventory = inventory(node, List.of());
+        LocalVolume local = inventory.volumes().get(name);
+        VolumeRecord volume = state.volumes().get(name);
+        if (inventory.error() != null) {
+            throw new ApiException(409, "cannot keep volume " + name + " as old data: " + inventory.error());
+        } else if (volume != null && VolumeRemoval.keepers(volume).findAny().isPresent()) {
+            throw new ApiException(
+                    409, "cannot keep volume " + name + " as old data: a failover has left another copy of it");
+        } else if ((local == null && (volume == null || !Replicas.hasReplicas(volume)))
+                || (local != null && local.getDriver().equals(Volumes.LOCAL) && local.containsOptions("device"))) {
+            // The files on a device stay when its volume is deleted.
+            return new SetAsideCopy("", "");
+        } else if (local != null && !local.getDriver().equals(Volumes.LOCAL)) {
+            throw new ApiException(
+                    409, "cannot keep volume " + name + " as old data: it has the driver " + local.getDriver());
+        }
+        if (volume != null
+                && !Replicas.hasReplicas(volume)
+                && !volume.getPeriodic().hasSet()
+                && (volume.getAmbiguous() || !volume.getNodeId().equals(node.getId()))) {
+            // Only the current copy can be renamed.
+            var _ = ActivityTurns.execute(
+                    cluster,
+                    Activity.of(ActivityKind.IMPORT, name),
+                    Command.newBuilder()
+                            .setUpdateVolume(UpdateVolume.newBuilder()
+                                    .setName(name)
+                                    .setAdopt(UpdateVolume.Adopt.newBuilder().setNodeId(node.getId()))));
+        }
+        String to = oldDataName(state, inventory, name);
+        VolumeRename.Builder rename = request(state, inventory, name, to)
+                .setSetAside(VolumeRename.SetAside.newBuilder().setStack(copy.stack()));
+        String id = ActivityTurns.execute(
+                        cluster,
+                        Activity.ofStack(ActivityKind.RENAME, "", List.of(name, to)),
+                        Command.newBuilder()
+                                .setUpdateVolume(
+                                        UpdateVolume.newBuilder().setName(name).setRename(rename)))
+                .getId();
+        return new SetAsideCopy(id, to);
     }
 
     private Node holder(ClusterState state, String name) throws InterruptedException {

@@ -13,8 +13,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -597,6 +599,46 @@ class ComposeDeployTest {
         assertThat(manager.docker("volume", "ls", "-q", "-f", "name=parts_").lines())
                 .containsExactly("parts_photos");
         skep("volume", "rm", "parts_photos").expect();
+    }
+
+    @Test
+    void aRemovalThatNamesNoStackKeepsTheDataForAWeek() throws IOException {
+        Path file = write("unnamed/compose.yaml", """
+                x-app: &app {image: "bb:1", command: sh -c 'echo row >>/data/rows; exec sleep 3600', stop_grace_period: 100ms}
+                services:
+                  db: {<<: *app, volumes: ["data:/data"], deploy: {placement: {constraints: [node.role == manager]}}}
+                  agent: {<<: *app, volumes: ["each:/data"], deploy: {mode: global}}
+                volumes: {data: {}, each: {}}
+                """);
+        stack("deploy", file).expect();
+        skep("volume", "replicate", "unnamed_data", "--method", "periodic").expect();
+        Map<String, String> inProject = new HashMap<>(variables(manager.socket()));
+        inProject.put("COMPOSE_FILE", file.toString());
+        Supplier<Shell.Result> unnamed =
+                () -> SkepCli.run(LabSwarm.SOON.multipliedBy(3), inProject, List.of("stack", "rm", "-v", "--yes"));
+
+        assertThat(skep("stack", "rm", "-v", "--yes", "").expectFailure()).contains("a stack name is empty");
+        assertThat(unnamed.get().expect()).contains("The data of unnamed_data is kept for 7 days");
+        assertThat(services("unnamed")).isEmpty();
+        assertThat(worker.docker("volume", "ls", "-q", "-f", "name=unnamed_").lines())
+                .singleElement()
+                .asString()
+                .startsWith("unnamed_each.replaced-");
+        String old =
+                manager.docker("volume", "ls", "-q", "-f", "name=unnamed_data").expect();
+        assertThat(skep("volume", "inspect", old).expect()).contains("ExpiresAt");
+
+        stack("deploy", file, "--service", "db").expect();
+        assertThat(manager.docker("exec", "unnamed_db.1", "cat", "/data/rows").expect())
+                .isEqualTo("row");
+        assertThat(unnamed.get().expect()).contains(old + " is kept: it is old data");
+
+        skep("volume", "rename", old, "unnamed_data").expect();
+        stack("deploy", file, "--service", "db").expect();
+        assertThat(manager.docker("exec", "unnamed_db.1", "cat", "/data/rows").expect())
+                .isEqualTo("row\nrow");
+        skep("stack", "rm", "unnamed", "-v", "--yes").expect();
+        assertThat(skep("volume", "ls").expect()).doesNotContain("unnamed_");
     }
 
     @Test

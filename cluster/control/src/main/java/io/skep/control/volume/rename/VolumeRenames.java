@@ -9,12 +9,15 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
+import io.skep.control.volume.SetAsideRecords;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.UpdateOperations;
 import io.skep.control.volume.VolumeAdoption;
+import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -40,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * until it has reported a result, so a crash only delays it.
  *
  * <p>The record of the old name then points to the new one. A service that still mounts it, or is rolled back to it,
- * waits instead of starting empty.
+ * waits instead of starting empty. Data that is {@linkplain SetAsideRecords set aside} leaves no such pointer.
  */
 public final class VolumeRenames {
     private VolumeRenames() {}
@@ -68,6 +71,9 @@ public final class VolumeRenames {
         }
         Node node = Lookups.require(state, Kind.NODE, request.getNodeId());
         new Activities(state).require(RecordedActivities.rename("", request).withId(""));
+        if (request.hasSetAside()) {
+            VolumeRecords.requireUnused(state, request.getFrom());
+        }
         String obstacle = obstacle(state, request, node);
         if (obstacle != null) {
             throw new CommandException(
@@ -84,14 +90,20 @@ public final class VolumeRenames {
                             .setData(VolumeRecord.Data.ADOPTED));
         }
         if (state.volumes().get(request.getTo()) == null) {
+            VolumeRecord.Builder to = newRecord(request.getTo(), ids);
+            String stack = request.getSetAside().getStack();
+            if (!stack.isEmpty()) {
+                to.setStack(stack).putLabels(VolumePinner.STACK_LABEL, stack);
+            }
             new VolumeAdoption(request.getTo(), VolumeAdoption.users(state, request.getTo()))
-                    .adopt(transaction, now, newRecord(request.getTo(), ids), Set.of(), List.of());
+                    .adopt(transaction, now, to, Set.of(), List.of());
         }
-        VolumeRename rename = request.toBuilder()
-                .setId(ids.nextId())
-                .setPhase(Phase.STOPPING)
-                .clearError()
-                .build();
+        VolumeRename.Builder started =
+                request.toBuilder().setId(ids.nextId()).setPhase(Phase.STOPPING).clearError();
+        if (request.hasSetAside()) {
+            started.getSetAsideBuilder().setExpiresAt(ProtoTimes.timestamp(now.plus(SetAsideRecords.RETENTION)));
+        }
+        VolumeRename rename = started.build();
         hold(transaction, now, rename, rename.getFrom(), "it is being renamed to " + rename.getTo());
         hold(transaction, now, rename, rename.getTo(), "it is getting the data of volume " + rename.getFrom());
         return rename.getId();
@@ -231,14 +243,15 @@ public final class VolumeRenames {
         }
         // No snapshot under the new name has this data.
         transaction.put(Kind.VOLUME, to.clearLastBackup().clearBackupError().build());
-        transaction.put(
-                Kind.VOLUME,
-                ended(
-                                VolumeRecords.withoutCopy(VolumeRecords.released(state, from, now), node.getId()),
-                                Phase.COMPLETED)
-                        .setRenamedTo(rename.getTo())
-                        .clearBackupError()
-                        .build());
+        VolumeRecord.Builder left = ended(
+                        VolumeRecords.withoutCopy(VolumeRecords.released(state, from, now), node.getId()),
+                        Phase.COMPLETED)
+                .clearBackupError();
+        if (rename.hasSetAside()) {
+            transaction.put(Kind.VOLUME, left.build());
+            return;
+        }
+        transaction.put(Kind.VOLUME, left.setRenamedTo(rename.getTo()).build());
         if (NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES) {
             UpdateOperations.follow(transaction, from, to.build());
         }

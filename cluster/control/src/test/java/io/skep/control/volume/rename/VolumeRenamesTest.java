@@ -159,6 +159,78 @@ final class VolumeRenamesTest {
     }
 
     @Test
+    void dataThatIsSetAsideFreesItsNameAndIsDeletedAfterAWeek() {
+        assertThat(cluster.rejection(setAside())).contains("volume old is in use by service db");
+        removeAndSetAside();
+        assertThat(volume("old").getRenamedTo()).isEmpty();
+        assertThat(volume("old").getNodeId()).isEmpty();
+        assertThat(volume("aside").getStack()).isEqualTo("shop");
+
+        cluster.advance(Duration.ofDays(7).minusMinutes(1));
+        assertThat(operations()).isEmpty();
+        cluster.changeLeader();
+        cluster.advance(Duration.ofMinutes(1));
+        assertThat(operations()).singleElement().returns(true, VolumeOperation::getDeleteCopy);
+
+        report("aside", State.FAILED);
+        assertThat(operations()).isEmpty();
+        cluster.advance(Duration.ofHours(1));
+        report("aside", State.SUCCEEDED);
+        assertThat(cluster.state().volumes().get("aside")).isNull();
+    }
+
+    @Test
+    void dataThatWasSetAsideStaysOnceItIsRenamed() {
+        removeAndSetAside();
+        run(rename("aside", "old"));
+        settle();
+        report("aside", State.SUCCEEDED);
+
+        cluster.advance(Duration.ofDays(8));
+        assertThat(operations()).isEmpty();
+        assertThat(volume("old").getNodeId()).isEqualTo("a");
+    }
+
+    @Test
+    void dataThatWasSetAsideStaysOnceATaskHasUsedIt() {
+        Service.Builder service =
+                Objects.requireNonNull(cluster.state().services().get(DB)).toBuilder();
+        removeAndSetAside();
+        service.getSpecBuilder()
+                .getTaskBuilder()
+                .getContainerBuilder()
+                .getMountsBuilder(0)
+                .setSource("aside");
+        cluster.create(service.clearPreviousSpec().clearUpdateStatus());
+        settle();
+        cluster.assertRunning(DB, 1);
+        removeService();
+
+        cluster.advance(Duration.ofDays(8));
+        assertThat(operations()).isEmpty();
+    }
+
+    private void removeAndSetAside() {
+        removeService();
+        run(setAside());
+        settle();
+        report(State.SUCCEEDED);
+    }
+
+    private void removeService() {
+        Command.Builder command = Command.newBuilder();
+        command.getRemoveServiceBuilder().setServiceId(DB);
+        run(command);
+        settle();
+    }
+
+    private static Command.Builder setAside() {
+        Command.Builder command = rename("old", "aside");
+        command.getUpdateVolumeBuilder().getRenameBuilder().getSetAsideBuilder().setStack("shop");
+        return command;
+    }
+
+    @Test
     void rejections() {
         assertThat(cluster.rejection(rename("old", "old"))).endsWith("the two names are the same");
         cluster.node("a", node -> node.getDescriptionBuilder().setFeatureLevel(FeatureLevel.APPLICATIONS));
@@ -189,11 +261,15 @@ final class VolumeRenamesTest {
     }
 
     private void report(State state) {
+        report("old", state);
+    }
+
+    private void report(String volume, State state) {
         cluster.changeLeader();
         run(Command.newBuilder()
                 .setReportVolume(VolumeReport.newBuilder()
                         .setOperationId(operations().getFirst().getId())
-                        .setVolume("old")
+                        .setVolume(volume)
                         .setNodeId("a")
                         .setState(state)
                         .setError("disk error")));

@@ -2,14 +2,13 @@ package io.skep.task;
 
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.file.HostMounts.MountInfo;
+import io.skep.engine.volume.HostDisk;
 import io.skep.engine.volume.HostPath;
 import io.skep.linux.FileStatus;
-import io.skep.linux.FileSystemStatus;
 import io.skep.linux.LinuxFiles;
 import io.skep.wire.HostPathState;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,9 +23,6 @@ final class HostPathReader {
 
     /** Others, such as FAT and FUSE, number their inodes again at each mount. */
     private static final Set<String> LASTING_INODES = Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "f2fs", "zfs");
-
-    /** Others, such as XFS, derive their ID from the device number. */
-    private static final Set<String> LASTING_ID = Set.of("ext2", "ext3", "ext4", "btrfs");
 
     private HostPathReader() {}
 
@@ -103,36 +99,13 @@ final class HostPathReader {
     private static void identify(HostPathState.Builder state, Path real, MountInfo mount) throws IOException {
         int descriptor = LinuxFiles.open(real, LinuxFiles.O_PATH);
         try {
-            String id = "";
-            if (LASTING_ID.contains(mount.type())) {
-                id = Long.toHexString(FileSystemStatus.of(descriptor).id());
-            } else if (mount.source().startsWith("/dev/")) {
-                id = uuid(Path.of(mount.source()));
-            } else if (state.getShared()) {
-                // It may contain credentials.
-                id = Integer.toHexString(mount.source().hashCode());
-            }
-            state.setFileSystem((mount.type() + " " + id).strip())
+            state.setFileSystem(HostDisk.of(real, mount).fileSystem())
                     .setWritable(!mount.readOnly() && !mount.superblockOptions().startsWith("ro"));
             if (LASTING_INODES.contains(mount.type())) {
                 state.setDirectoryId(FileStatus.of(descriptor).inode() + " " + FileStatus.birthNanos(descriptor));
             }
         } finally {
             LinuxFiles.close(descriptor);
-        }
-    }
-
-    /** Returns the UUID that udev has found on a device, or the empty string. */
-    private static String uuid(Path device) {
-        try (DirectoryStream<Path> links = Files.newDirectoryStream(Path.of("/dev/disk/by-uuid"))) {
-            for (Path link : links) {
-                if (Files.exists(link) && Files.isSameFile(link, device)) {
-                    return link.getFileName().toString();
-                }
-            }
-            return "";
-        } catch (IOException _) {
-            return "";
         }
     }
 

@@ -14,6 +14,7 @@ import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -25,13 +26,14 @@ public final class DataPlacementWarnings {
 
     /** Returns the warnings for a service, given the state after its command. */
     public static List<String> of(ClusterState state, Service service) {
-        if (state.dataRecords().size() == 0 || TaskStates.isGlobal(service)) {
+        if (state.dataRecords().size() == 0) {
             return List.of();
         }
-        Set<String> warnings = new LinkedHashSet<>();
+        Map<String, String> deleted = DeletedHostPaths.warnings(state, service);
+        Set<String> warnings = new LinkedHashSet<>(deleted.values());
         Set<DataMount> mounts = new LinkedHashSet<>();
         for (Task task : state.tasksOfService(service.getId())) {
-            if (!TaskStates.isDesired(task) || !DataMount.mayHaveAny(task)) {
+            if (TaskStates.isGlobal(service) || !TaskStates.isDesired(task) || !DataMount.mayHaveAny(task)) {
                 continue;
             }
             VolumeObstacle obstacle = new DataPlacement(state, task).unavailableNode();
@@ -41,6 +43,7 @@ public final class DataPlacementWarnings {
                 mounts.addAll(DataMount.of(service, task.getSlot()));
             }
         }
+        mounts.removeIf(mount -> deleted.containsKey(mount.source()));
         for (DataMount mount : mounts) {
             for (DataUse use : DataRecords.uses(state, mount.source())) {
                 String warning = mount.isSameAs(use) && DataRecords.isLatestCopy(use)

@@ -89,6 +89,8 @@ public final class DataRecorder implements Loop {
     public void surveyed(VolumeSurvey survey) {
         turn.answers.addAll(survey.getRememberedList());
         turn.contents.addAll(survey.getContentsList());
+        survey.getUnusedList()
+                .forEach(answer -> turn.pathChanges.add(transaction -> DeletedHostPaths.apply(transaction, answer)));
     }
 
     @Override

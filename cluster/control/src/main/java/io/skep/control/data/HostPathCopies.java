@@ -106,7 +106,7 @@ final class HostPathCopies {
         }
         next.getCopiesBuilderList().forEach(copy -> removeServices(copy, mount.service()::equals));
         HostPathCopy.Builder own =
-                edit(state, next, task.getNodeId()).setState(found).clearStale();
+                edit(state, next, task.getNodeId()).setState(found).clearStale().clearDeleted();
         if (own.getServicesCount() >= DataLedger.USES_MAX) {
             removeServices(own, name -> state.services().byName(name) == null);
         }
@@ -192,7 +192,8 @@ final class HostPathCopies {
             DataRecord.Builder next = data.toBuilder();
             next.getCopiesBuilderList().stream()
                     .filter(copy -> copy.getNodeId().equals(nodeId) && copy.hasState())
-                    .forEach(copy -> copy.getStateBuilder()
+                    .forEach(copy -> copy.clearDeleted()
+                            .getStateBuilder()
                             .clearHasFiles()
                             .clearFileSystem()
                             .clearDirectoryId());
@@ -231,7 +232,7 @@ final class HostPathCopies {
             }
         }
         HostPathCopy.Builder from = edit(state, next, fromId);
-        HostPathCopy.Builder to = edit(state, next, toId).clearStale();
+        HostPathCopy.Builder to = edit(state, next, toId).clearStale().clearDeleted();
         to.setState(HostPathState.newBuilder()
                 .setPath(path)
                 .setHasFiles(sameContent && from.getState().getHasFiles()));

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks where a task goes when it loses node b, on which it has used a host path. */
@@ -156,6 +157,50 @@ final class HostPathPlacementTest {
     }
 
     @Test
+    void aRemovedStackStartsOverWhereItsDirectoryWasDeleted() {
+        runOnB(spec(DB, 1, PATH), true);
+        assertThat(DeletedHostPaths.questions(cluster.state(), spec(DB, 1, PATH).build()))
+                .isEmpty();
+
+        deployAgainWithoutPath("/", "ext4 1");
+
+        assertThat(stack.nodes(DB)).containsExactly("b");
+        assertThat(stack.warnings(DB))
+                .containsExactly("host path /srv/shop was deleted or emptied on node b, so /data starts with a new,"
+                        + " empty directory");
+        report(true);
+        assertThat(stack.warnings(DB)).isEmpty();
+    }
+
+    /** Another mount, another disk in the same place, and a node that is too old to tell. */
+    @ParameterizedTest
+    @CsvSource({"/srv, ext4 1", "/, ext4 2", "'', ''"})
+    void aRemovedStackStillWaitsForItsDisk(String mountPoint, String fileSystem) {
+        runOnB(spec(DB, 1, PATH), true);
+
+        deployAgainWithoutPath(mountPoint, fileSystem);
+
+        assertThat(stack.reason(DB)).startsWith("host path /srv/shop had files on node b");
+    }
+
+    private void deployAgainWithoutPath(String mountPoint, String fileSystem) {
+        stack.remove(DB);
+        ServiceSpec.Builder spec = spec(DB, 1, PATH);
+        spec.getAnnotationsBuilder().putLabels(SkepLabel.BINDS_CREATE.key(), PATH);
+        assertThat(DeletedHostPaths.questions(cluster.state(), spec.build())).containsOnlyKeys("b");
+        stack.deploy(
+                spec,
+                VolumeSurvey.newBuilder()
+                        .addPaths(answer(PATH, "a"))
+                        .addPaths(answer(PATH, "b"))
+                        .addRemembered(answer(PATH, "b"))
+                        .addUnused(answer(PATH, "b")
+                                .setHasFiles(false)
+                                .setMountPoint(mountPoint)
+                                .setFileSystem(fileSystem)));
+    }
+
+    @Test
     void itLeavesFilesThatARebootWouldDelete() {
         runOnB(spec(DB, 1, PATH), true);
         Task.Builder task = task().toBuilder();
@@ -253,6 +298,7 @@ final class HostPathPlacementTest {
                 .addPathsBuilder()
                 .setPath(PATH)
                 .setMountPoint("/")
+                .setFileSystem("ext4 1")
                 .setHasFiles(hasFiles);
         cluster.change(transaction -> transaction.put(Kind.TASK, task.build()));
     }

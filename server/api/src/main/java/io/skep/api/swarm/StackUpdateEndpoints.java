@@ -216,6 +216,7 @@ public final class StackUpdateEndpoints {
                 .addAllCopies(new LinkedHashSet<>(both.getCopiesList()))
                 .addAllPaths(new LinkedHashSet<>(both.getPathsList()))
                 .addAllRemembered(new LinkedHashSet<>(both.getRememberedList()))
+                .addAllUnused(new LinkedHashSet<>(both.getUnusedList()))
                 .build();
     }
 

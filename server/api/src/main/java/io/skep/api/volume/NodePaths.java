@@ -7,6 +7,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.engine.volume.HostDisk;
 import io.skep.engine.volume.HostPath;
 import io.skep.engine.volume.StorageProbe;
 import io.skep.manager.ClusterAccess;
@@ -96,10 +97,14 @@ final class NodePaths {
         String path = answer.getPath();
         StorageProbe<VolumeSurvey.Path> probe = CONTENTS.start(path, () -> {
             HostPath found = HostPath.of(path);
+            boolean hasFiles = found.exists() && HostPath.firstFile(Path.of(path)) != null;
+            HostDisk disk = HostDisk.of(Path.of(path));
             return VolumeSurvey.Path.newBuilder()
                     .setExists(found.exists())
                     .setShared(found.shared())
-                    .setHasFiles(found.exists() && HostPath.firstFile(Path.of(path)) != null)
+                    .setHasFiles(hasFiles)
+                    .setMountPoint(disk.mountPoint())
+                    .setFileSystem(disk.fileSystem())
                     .build();
         });
         if (!probe.isOverdue()) {

@@ -4,6 +4,7 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.bind.BindSources;
+import io.skep.control.data.DeletedHostPaths;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.protect.ProtectionScope;
@@ -74,7 +75,8 @@ public final class VolumeSurveyor {
         Set<String> paths = BindSources.relevantTo(spec);
         if (paths.isEmpty()
                 && NamedMount.of(service, 1).isEmpty()
-                && DataMount.of(service, 1).isEmpty()) {
+                && DataMount.of(service, 1).isEmpty()
+                && !DeletedHostPaths.mayApply(spec)) {
             return Result.NONE;
         }
         ClusterAccess cluster = clusterProvider.cluster();
@@ -86,6 +88,7 @@ public final class VolumeSurveyor {
                         .addAllPaths(NodePaths.survey(cluster, state.nodes().values(), paths))
                         .addAllRemembered(
                                 DataSurveyor.ask(cluster, state.nodes().values(), unusedData(state, service)))
+                        .addAllUnused(NodePaths.surveyContents(cluster, state, DeletedHostPaths.questions(state, spec)))
                         .build(),
                 volumes.gaps());
     }

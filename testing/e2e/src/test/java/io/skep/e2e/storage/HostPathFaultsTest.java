@@ -189,17 +189,56 @@ class HostPathFaultsTest {
         assertThat(status()).doesNotContain("kept_app: runs on node");
     }
 
+    @Test
+    @Order(5)
+    void aRemovedStackStartsOverOnADeletedDirectoryButWaitsForAMissingDisk() throws IOException {
+        shell(
+                manager,
+                "mkdir ssd; mkfs.ext4 -q ssd.img 8M; mount -o loop ssd.img ssd; mkdir ssd/db ssd/site ssd/kept;"
+                        + " touch ssd/db/rows ssd/site/index ssd/kept/rows");
+        String services = """
+                  db: {<<: *quick, volumes: ["ROOT/ssd/db:/data"]}
+                  site: {<<: *quick, volumes: ["ROOT/ssd/site:/data:ro"]}
+                  kept: {<<: *quick, volumes: ["ROOT/ssd/kept:/data"], deploy: {labels: {io.skep.backup.mounts: /data}}}
+                """;
+        deploy("again", services);
+        manager.skep("stack", "rm", "again").expect();
+        shell(manager, "rm -r ssd/db ssd/site ssd/kept; mkdir ssd/site");
+
+        String output = deploy("again", services);
+
+        for (String name : List.of("db", "site", "kept")) {
+            assertThat(output)
+                    .contains(root + "/ssd/" + name + " was deleted or emptied on node " + manager.name()
+                            + ", so /data starts with a new, empty directory");
+            assertThat(inTask("again_" + name, "ls /data")).isEmpty();
+        }
+
+        inTask("again_db", "echo row >/data/rows");
+        manager.skep("stack", "rm", "again").expect();
+        shell(manager, "umount ssd");
+        assertThat(deploy("again", services.lines().findFirst().orElseThrow(), "--detach"))
+                .doesNotContain("new, empty directory");
+        swarm.awaitTaskError(manager, "again_db", "skep volume release " + root + "/ssd/db");
+        assertThat(shell(manager, "ls ssd")).isEmpty();
+        shell(manager, "mount -o loop ssd.img ssd");
+        assertThat(inTask("again_db", "cat /data/rows")).isEqualTo("row");
+    }
+
     private Path secret() throws IOException {
         return Files.writeString(lab.state().resolve("secret"), "correct horse battery staple");
     }
 
-    private void deploy(String stack, String services) throws IOException {
+    private String deploy(String stack, String services, String... options) throws IOException {
         Path file = Files.writeString(
                 Files.createDirectories(lab.state().resolve(stack)).resolve("compose.yaml"),
                 "x-quick: &quick {image: \"bb:1\", command: sleep 3600, stop_grace_period: 100ms}\nservices:\n"
                         + services.replace("ROOT", root.toString()));
-        manager.skep("stack", "deploy", "--resolve-image=never", "-c", file.toString())
-                .expect();
+        Shell.Result result = manager.skep(Stream.concat(
+                        Stream.of("stack", "deploy", "--resolve-image=never", "-c", file.toString()),
+                        Stream.of(options))
+                .toArray(String[]::new));
+        return result.expect() + result.err();
     }
 
     private String shell(LabHost host, String script) {

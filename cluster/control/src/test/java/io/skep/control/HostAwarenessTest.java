@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Int64Value;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.apitypes.stack.DeploymentProgress.PortConflict;
 import io.skep.apitypes.status.Explanation;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.explain.Explainer;
+import io.skep.control.explain.UnservedPorts;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;
@@ -16,12 +18,14 @@ import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests the leader's use of the routes, conditions and versions that nodes report. */
@@ -96,6 +100,30 @@ class HostAwarenessTest {
                                 + " cannot reach hosts there",
                         "Docker Engine 29.1.3 cannot exchange traffic with other versions on encrypted network back,"
                                 + " because it derives IPsec SPIs differently");
+    }
+
+    @Test
+    void aPortIsUnservedOnlyIfEachReadyNodeReportsAConflict() {
+        TestCluster cluster = new TestCluster(1, skep("oak"), skep("elm"), docker("ash", "28.0.0", "192.168.1.7"));
+        Service.Builder web = ControlFixtures.service("web", 1);
+        web.getEndpointBuilder().addPortsBuilder().setTargetPort(80).setPublishedPort(8080);
+        Supplier<List<PortConflict>> problem =
+                () -> UnservedPorts.conflicts(cluster.state(), cluster.state(), web.build());
+        for (String id : List.of("oak", "elm")) {
+            cluster.node(
+                    id,
+                    node -> node.getDescriptionBuilder()
+                            .addConditions(NodeConditionReport.newBuilder()
+                                    .setType("port_conflict")
+                                    .setSubject("8080/tcp")
+                                    .setMessage("in use by nginx")));
+            assertThat(problem.get()).extracting(PortConflict::everywhere).containsExactly(false);
+        }
+
+        cluster.setNodeState("ash", NodeStatus.State.DOWN);
+        assertThat(problem.get()).containsExactly(new PortConflict("8080/tcp", "node elm: in use by nginx", true));
+        web.getEndpointBuilder().getPortsBuilder(0).setProtocol(PortConfig.Protocol.UDP);
+        assertThat(problem.get()).isEmpty();
     }
 
     @Test

@@ -24,6 +24,7 @@ public record DeploymentProgress(String since, String deployment, List<ServiceSt
      * @param started whether each task of its present spec has started, even if it has exited since; since 0.5.0
      * @param ready whether each of those has completed, or runs and has passed its health check, however briefly; since
      *     0.5.0
+     * @param portConflicts its published ports that another process holds on some node; since 0.6.0
      */
     public record ServiceState(
             String name,
@@ -34,7 +35,17 @@ public record DeploymentProgress(String since, String deployment, List<ServiceSt
             boolean blocked,
             String failedTask,
             boolean started,
-            boolean ready) {}
+            boolean ready,
+            List<PortConflict> portConflicts) {}
+
+    /**
+     * A published port that another process holds.
+     *
+     * @param port the port on the host, such as {@code 8080/tcp}
+     * @param message the report of one such node, for the user
+     * @param everywhere whether no ready node can serve the port
+     */
+    public record PortConflict(String port, String message, boolean everywhere) {}
 
     /** Why a service is not healthy. */
     public enum ProblemCode {

@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.stack.DeploymentProgress.PortConflict;
 import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
 import io.skep.common.JsonView;
 import io.skep.common.TaskErrors;
@@ -32,6 +33,9 @@ public final class StartWatch {
     /** Compose first looks after this time, and so notices a container that exits at once. */
     private static final Duration RUNNING_MIN = Duration.ofMillis(500);
 
+    /** Time for all nodes to try a port that one has found taken, and to try again if its user has just stopped. */
+    private static final Duration PORT_CONFLICT_MAX = Duration.ofSeconds(3);
+
     private static final Set<Long> NOT_EXECUTABLE = Set.of(126L, 127L);
 
     private final StackApi api;
@@ -42,6 +46,7 @@ public final class StartWatch {
     private final Consumer<String> progress;
     private final String since;
     private final Map<String, Instant> runningSince = new HashMap<>();
+    private final Map<String, Instant> portTakenSince = new HashMap<>();
     private @Nullable Instant deadline;
     private boolean outwaitsRetries;
 
@@ -78,7 +83,9 @@ public final class StartWatch {
                     ? List.of()
                     : outage.attempt(() -> waiter.pollAll(open)).orElse(List.of());
             for (ServiceState state : states) {
-                if (hasLaunched(state) && (healthy.contains(state.name()) ? isHealthy(state) : state.started())) {
+                if (hasLaunched(state)
+                        && (healthy.contains(state.name()) ? isHealthy(state) : state.started())
+                        && hasItsPorts(state)) {
                     open.remove(state.name());
                 }
             }
@@ -94,6 +101,27 @@ public final class StartWatch {
             checkLimits(open, healthy, outage);
             return Optional.empty();
         });
+    }
+
+    /** Fails, as Compose does, if another process keeps answering on a port. One node that serves it is enough. */
+    private boolean hasItsPorts(ServiceState state) throws IOException {
+        if (state.portConflicts().isEmpty()) {
+            portTakenSince.remove(state.name());
+            return true;
+        }
+        Instant taken = portTakenSince.computeIfAbsent(state.name(), _ -> clock.instant());
+        if (taken.plus(PORT_CONFLICT_MAX).isAfter(clock.instant())) {
+            return false;
+        }
+        for (PortConflict conflict : state.portConflicts()) {
+            if (conflict.everywhere()) {
+                throw new IOException("failed to start service " + state.name() + ": no node can serve port "
+                        + conflict.port() + " (" + conflict.message()
+                        + "); stop that process, and the running service gets the port; or publish another port");
+            }
+            progress.accept("WARNING: " + conflict.message() + "; other nodes serve the port");
+        }
+        return true;
     }
 
     /** Returns false while the last task has failed without running. Fails if its program cannot be executed. */

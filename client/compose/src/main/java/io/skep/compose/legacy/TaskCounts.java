@@ -89,7 +89,8 @@ final class TaskCounts implements ServiceWaiter.Source {
                     entry.blocked(),
                     entry.failedTask(),
                     entry.started(),
-                    entry.ready()));
+                    entry.ready(),
+                    entry.portConflicts()));
         }
         return new DeploymentProgress("", "", entries);
     }
@@ -152,7 +153,8 @@ final class TaskCounts implements ServiceWaiter.Source {
                 obstacle.startsWith("waiting for"),
                 last.text("ID"),
                 healthy,
-                healthy);
+                healthy,
+                List.of());
     }
 
     private boolean isStable(DeployedService service, JsonView task) {

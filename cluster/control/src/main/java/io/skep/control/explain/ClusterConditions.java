@@ -208,7 +208,7 @@ public final class ClusterConditions {
                 .toList();
     }
 
-    private static String subject(PortConfig port) {
+    static String subject(PortConfig port) {
         return port.getPublishedPort() + "/" + port.getProtocol().name().toLowerCase(Locale.ROOT);
     }
 

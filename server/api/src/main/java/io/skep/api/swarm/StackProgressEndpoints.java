@@ -6,6 +6,7 @@ import io.skep.api.http.Router;
 import io.skep.apitypes.stack.DeploymentProgress;
 import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
 import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.control.explain.UnservedPorts;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.update.StackProgress;
 import io.skep.store.ClusterState;
@@ -60,7 +61,11 @@ public final class StackProgressEndpoints {
                                 entry.blocked(),
                                 entry.failedTaskId(),
                                 entry.started(),
-                                entry.ready()))
+                                entry.ready(),
+                                UnservedPorts.conflicts(
+                                        state,
+                                        visible,
+                                        Objects.requireNonNull(state.services().byName(entry.name())))))
                         .toList());
     }
 

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** An owner types {@code docker run} or {@code docker compose} on a node, with the names of a stack's data. */
+/**
+ * An owner types {@code docker run} or {@code docker compose} on a node, with the names of a stack's data, or runs a
+ * server on a stack's port.
+ */
 @Tag("privileged")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class StandaloneContainersTest {
@@ -98,6 +101,33 @@ class StandaloneContainersTest {
         Await.untilContains(() -> manager.skep("status").out(), "beside the stack of that name");
         manager.skep("stop", "shop_app").expect();
         assertThat(manager.skep("start", "shop_app").expectFailure()).contains("two writers");
+    }
+
+    @Test
+    void upFailsWhileOtherProcessesHaveItsPortOnAllNodes() throws IOException {
+        String file = Files.writeString(lab.state().resolve("site.yaml"), """
+                name: site
+                services:
+                  web:
+                    image: bb:1
+                    command: sh -c 'echo stack >/www/index.html; exec httpd -f -h /www'
+                    stop_signal: SIGKILL
+                    ports: ["8080:80"]
+                """).toString();
+        for (LabHost host : lab.hosts()) {
+            host.exec("sh", "-c", "busybox httpd -f -p 8080 >/dev/null 2>&1 & echo $! >/run/holder.pid")
+                    .expect();
+            Await.untilPrints(() -> host.exec("ss", "-ltn"), ":8080");
+        }
+        assertThat(manager.skep("compose", "-f", file, "up", "-d").expectFailure())
+                .contains("no node can serve port 8080/tcp", "busybox");
+
+        worker.exec("sh", "-c", "kill $(cat /run/holder.pid)").expect();
+        Shell.Result again = manager.skep("compose", "-f", file, "up", "-d");
+        assertThat(again.expect() + again.err()).contains("WARNING: node " + manager.name());
+        worker.awaitPage("8080/", "stack\n");
+        manager.exec("sh", "-c", "kill $(cat /run/holder.pid)").expect();
+        manager.skep("stack", "rm", "site").expect();
     }
 
     private String project(String name, String deploy) throws IOException {

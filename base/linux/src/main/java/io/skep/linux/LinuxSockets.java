@@ -36,6 +36,7 @@ public final class LinuxSockets {
     private static final int SOL_NETLINK = 270;
     private static final int NETLINK_LISTEN_ALL_NSID = 8;
     static final int IPPROTO_IPV6 = 41;
+    private static final int IPV6_TRANSPARENT = 75;
     private static final int IPV6_V6ONLY = 26;
     private static final int MSG_DONTWAIT = 0x40;
     private static final int MSG_NOSIGNAL = 0x4000;
@@ -176,6 +177,11 @@ public final class LinuxSockets {
                     call.call(GETSOCKOPT, descriptor, level, option, value.address(), length.address()), "getsockopt");
             return value.toArray(ValueLayout.JAVA_BYTE);
         }
+    }
+
+    /** Sets IPV6_TRANSPARENT, which firewall rules can match. Accepted connections inherit it. */
+    public static void setTransparent(int descriptor) throws LinuxException {
+        setOption(descriptor, IPPROTO_IPV6, IPV6_TRANSPARENT, 1, "set IPV6_TRANSPARENT");
     }
 
     static void setOption(int descriptor, int level, int option, int value, String what) throws LinuxException {

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -41,7 +42,13 @@ record HostSnapshot(Map<String, List<String>> byKind) {
                         .map(line -> line.replaceAll(" *\\\\.*", ""))
                         .toList());
         traces.put("routes", run("ip", "route").toList());
-        traces.put("packet filter", run("nft", "list", "ruleset").toList());
+        // DOCKER-USER and the FORWARD policy stay in iptables' tables, as with Docker.
+        String ruleset = run("nft", "list", "ruleset").map(line -> line + "\n").collect(Collectors.joining());
+        traces.put(
+                "packet filter",
+                ruleset.replaceAll("(?s)table ip6? filter \\{(?:(?!SKEP).)*?\n}\n", "")
+                        .lines()
+                        .toList());
         try (Stream<Path> hierarchies =
                 Files.find(Path.of("/sys/fs/cgroup"), 2, (path, _) -> path.endsWith(group.substring(1)))) {
             traces.put("control groups", hierarchies.map(Path::toString).toList());

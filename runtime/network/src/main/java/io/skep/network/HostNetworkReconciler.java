@@ -1,6 +1,7 @@
 package io.skep.network;
 
 import io.skep.common.Subnet;
+import io.skep.common.network.NetworkSettings.Forwarding;
 import io.skep.linux.SearchPath;
 import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.Firewall;
@@ -38,7 +39,7 @@ final class HostNetworkReconciler {
     private final Bridges bridges;
     private final Firewall firewall;
     private final Path rulesMarker;
-    private final boolean forward;
+    private final Forwarding forwarding;
     private final ReentrantLock lock;
     private final Map<String, List<Firewall.PortMapping>> published = new ConcurrentHashMap<>();
 
@@ -48,7 +49,6 @@ final class HostNetworkReconciler {
     /**
      * @param table name of the engine's nftables table
      * @param rulesMarker a file that exists while the host may have bridges or rules of this engine
-     * @param forward whether to enable IP forwarding
      * @param lock held by whoever creates or removes a network, so that a repair cannot restore its bridge
      */
     HostNetworkReconciler(
@@ -57,14 +57,14 @@ final class HostNetworkReconciler {
             Bridges bridges,
             String table,
             Path rulesMarker,
-            boolean forward,
+            Forwarding forwarding,
             ReentrantLock lock) {
         this.host = host;
         this.store = store;
         this.bridges = bridges;
         this.firewall = new Firewall(host, table, this::rules);
         this.rulesMarker = rulesMarker;
-        this.forward = forward;
+        this.forwarding = forwarding;
         this.lock = lock;
     }
 
@@ -88,8 +88,8 @@ final class HostNetworkReconciler {
                     network.bridgeAddresses(),
                     network.mtu(),
                     !network.record().getLinkOfOthers());
-            if (forward && bridges.enableForwarding(network.subnets().stream().anyMatch(each -> !each.isIpv4()))) {
-                LOG.info("network: enabled IP forwarding, which containers need");
+            if (forwarding != Forwarding.UNCHANGED) {
+                enableForwarding(network.subnets().stream().anyMatch(each -> !each.isIpv4()));
             }
             network.provisioned(true);
             if (network.isDefault()) {
@@ -97,6 +97,19 @@ final class HostNetworkReconciler {
             }
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** A host that did not forward before must not become a router between its other interfaces. */
+    private void enableForwarding(boolean ipv6) throws IOException {
+        for (Sysctl sysctl : Bridges.forwarding(ipv6)) {
+            if (!host.run(sysctl::isSet)) {
+                if (forwarding == Forwarding.CONTAINERS) {
+                    firewall.dropForwarded(sysctl.name().startsWith("ipv6/"));
+                }
+                var _ = host.run(sysctl::set);
+                LOG.info("network: enabled {}, which containers need", sysctl);
+            }
         }
     }
 
@@ -188,6 +201,7 @@ final class HostNetworkReconciler {
             }
             published.putAll(ports);
             applyRules();
+            firewall.start();
         } finally {
             lock.unlock();
         }
@@ -214,7 +228,7 @@ final class HostNetworkReconciler {
                     compareBridge(differences, network);
                 }
             }
-            if (forward && !names.isEmpty()) {
+            if (forwarding != Forwarding.UNCHANGED && !names.isEmpty()) {
                 for (Sysctl sysctl : Bridges.forwarding(ipv6)) {
                     differences.reconcileSysctl(host, "this host", sysctl);
                 }

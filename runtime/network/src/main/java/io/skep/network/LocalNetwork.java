@@ -259,7 +259,7 @@ public final class LocalNetwork {
     }
 
     Firewall.Bridge firewallBridge() {
-        return new Firewall.Bridge(link(), subnets(), record.getInternal(), flag(OPTION_MASQUERADE));
+        return new Firewall.Bridge(link(), subnets(), record.getInternal(), flag(OPTION_MASQUERADE), isIccEnabled());
     }
 
     synchronized boolean provisioned() {

@@ -114,7 +114,7 @@ public final class Networks implements AutoCloseable {
         SubnetAllocator subnets = new SubnetAllocator(store, bridges, settings.pools(), tag);
         validator = new NetworkValidator(store, subnets, bridges, settings.options());
         hostNetwork = new HostNetworkReconciler(
-                host, store, bridges, "skep_" + tag, execRoot.resolve("network-rules"), settings.forward(), lock);
+                host, store, bridges, "skep_" + tag, execRoot.resolve("network-rules"), settings.forwarding(), lock);
         dataPath = new DataPathMonitor(
                 host, () -> Optional.ofNullable(cluster).flatMap(ClusterNetworks::probeTargets), conditions);
         hostDns = new HostDnsMonitor(host, directory.resolve("host-dns"), conditions);

@@ -113,7 +113,10 @@ final class PortPublisher {
                         int mapped = hostPorts.first() == 0 ? 0 : hostPorts.first() + port - exposed.first();
                         candidates = new PortSpecification(exposed.protocol(), mapped, mapped);
                     }
-                    sandbox.addAllPorts(reserve(live, target, port, addresses, candidates));
+                    for (SandboxPort reserved : reserve(live, target, port, addresses, candidates)) {
+                        sandbox.addPorts(reserved.toBuilder()
+                                .setIpv4Only(binding.getHostIp().equals("0.0.0.0")));
+                    }
                 }
             }
         }

@@ -49,7 +49,8 @@ final class RelayedPorts implements Closeable {
         for (SandboxPort port : sandbox.getPortsList()) {
             InetAddress address = Subnet.address(port.getHostIp());
             boolean six = address.getAddress().length == 16;
-            if (target.isEmpty() || port.getProtocol().equals("sctp") || !(six || address.equals(ANY))) {
+            boolean bothFamilies = address.equals(ANY) && !port.getIpv4Only();
+            if (target.isEmpty() || port.getProtocol().equals("sctp") || !(six || bothFamilies)) {
                 continue;
             }
             InetSocketAddress to = new InetSocketAddress(Subnet.address(target), port.getContainerPort());

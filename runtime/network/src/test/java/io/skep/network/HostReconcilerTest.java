@@ -178,8 +178,12 @@ final class HostReconcilerTest implements ContainerRecords {
                 "nft 'flush ruleset; table inet f { chain i { type filter hook input priority 0; ct state invalid drop; }; }'");
         try (DatagramSocket client = hosts.other().run(DatagramSocket::new)) {
             assertThat(arrives(client)).isFalse();
-            assertThat(networking.differences(List.of())).hasSize(1);
-            assertThat(networking.reconcileOnce(true, _ -> true).repairs()).hasSize(1);
+            assertThat(networking.differences(List.of())).hasSize(4);
+            assertThat(networking.reconcileOnce(true, _ -> true).repairs())
+                    .extracting(NetworkDiff.Repair::subject)
+                    .satisfiesExactly(
+                            subject -> assertThat(subject).startsWith("nftables table"),
+                            subject -> assertThat(subject).isEqualTo("rules in the host's firewall"));
             await("the flow arrives", () -> arrives(client));
         }
     }

@@ -78,7 +78,7 @@ final class LocalNetworkingTest {
         hostState.append(in(host, "ip", "-o", "link").replaceAll(" state \\S+| qlen \\d+", ""));
         hostState.append(in(host, "ip", "-o", "address").replaceAll("(?m) tentative| *\\\\ *valid_lft.*$", ""));
         hostState.append(in(host, "ip", "route"));
-        hostState.append(in(host, "nft", "list", "ruleset"));
+        hostState.append(ruleset());
         if (Files.exists(engine.runDirectory())) {
             try (var files = Files.walk(engine.runDirectory())) {
                 hostState.append(files.filter(each -> !Files.isDirectory(each))
@@ -87,6 +87,11 @@ final class LocalNetworkingTest {
             }
         }
         return hostState.toString();
+    }
+
+    /** Omits iptables' tables once Skep's chains are gone: DOCKER-USER and the FORWARD policy stay, as with Docker. */
+    private String ruleset() throws IOException {
+        return in(host, "nft", "list", "ruleset").replaceAll("(?s)table ip6? filter \\{(?:(?!SKEP).)*?\n}\n", "");
     }
 
     private static String in(NetworkNamespace namespace, String... command) throws IOException {
@@ -617,7 +622,7 @@ final class LocalNetworkingTest {
         assertThat(sandboxes).isNotEmptyDirectory();
         engine.restart(NetworkSettings.DEFAULT);
         assertThat(in(host, "ip", "-o", "link")).doesNotContain("veth", "skep0");
-        assertThat(in(host, "nft", "list", "ruleset")).isEmpty();
+        assertThat(ruleset()).isEmpty();
         assertThat(sandboxes).isEmptyDirectory();
     }
 
@@ -625,7 +630,7 @@ final class LocalNetworkingTest {
         return new NetworkSettings(
                 List.of(),
                 bridge,
-                true,
+                NetworkSettings.Forwarding.CONTAINERS,
                 List.of("192.0.2.7", "2001:db8::7"),
                 Map.of("bridge", Map.of("com.docker.network.driver.mtu", "1400")),
                 List.of("192.0.2.53"),

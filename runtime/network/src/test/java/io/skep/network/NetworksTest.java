@@ -92,7 +92,7 @@ final class NetworksTest {
         engine.restart(new NetworkSettings(
                 List.of(NetworkSettings.Pool.of("10.9.0.0/22", 24)),
                 defaults.bridge(),
-                true,
+                defaults.forwarding(),
                 List.of(),
                 Map.of(),
                 List.of(),

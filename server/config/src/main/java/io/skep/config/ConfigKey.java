@@ -131,6 +131,13 @@ enum ConfigKey {
             Type.BOOLEAN,
             "",
             "enable IP forwarding on the host when a bridge needs it"),
+    IP_FORWARD_NO_DROP(
+            "ip-forward-no-drop",
+            "",
+            "--ip-forward-no-drop",
+            Type.BOOLEAN,
+            "",
+            "do not set the policy of the iptables chain FORWARD to DROP when enabling IP forwarding"),
     IPTABLES(
             "iptables",
             "",

@@ -461,6 +461,15 @@ final class ConfigurationResolver {
         return size.equals(UNLIMITED) ? Long.MAX_VALUE : ByteSizes.parse(size);
     }
 
+    private NetworkSettings.Forwarding forwarding() {
+        boolean forward = bool(ConfigKey.IP_FORWARD, "true", DEFAULT);
+        boolean noDrop = bool(ConfigKey.IP_FORWARD_NO_DROP, "false", DEFAULT);
+        if (!forward) {
+            return NetworkSettings.Forwarding.UNCHANGED;
+        }
+        return noDrop ? NetworkSettings.Forwarding.ALL : NetworkSettings.Forwarding.CONTAINERS;
+    }
+
     private NetworkSettings networks() {
         alwaysTrue(ConfigKey.IPTABLES);
         alwaysTrue(ConfigKey.IP6TABLES);
@@ -469,7 +478,7 @@ final class ConfigurationResolver {
         return new NetworkSettings(
                 parsed(ConfigKey.DEFAULT_ADDRESS_POOLS, ConfigurationResolver::pool),
                 defaultBridge(),
-                bool(ConfigKey.IP_FORWARD, "true", DEFAULT),
+                forwarding(),
                 parsed(ConfigKey.HOST_GATEWAY_IPS, text -> Subnet.text(ipAddress(text))),
                 networkOptions(),
                 parsed(ConfigKey.DNS, text -> Subnet.text(ipAddress(text))),

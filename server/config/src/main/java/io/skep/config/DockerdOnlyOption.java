@@ -28,7 +28,6 @@ record DockerdOnlyOption(@Nullable String key, List<String> flags, Pattern ignor
             "--allow-direct-routing",
             "--cri-containerd",
             "--experimental",
-            "--ip-forward-no-drop",
             "--live-restore",
             "--rootless",
             "--selinux-enabled");
@@ -63,7 +62,6 @@ record DockerdOnlyOption(@Nullable String key, List<String> flags, Pattern ignor
                     "native\\.cgroupdriver=(systemd|cgroupfs)",
                     "the cgroup driver is detected automatically; remove it"),
             ignored("firewall-backend", "firewall-backend", ".*", "Skep always uses nftables, with its own table"),
-            ignored("ip-forward-no-drop", "ip-forward-no-drop", ".*", "Skep never changes the host's firewall policy"),
             ignored(
                     "userland-proxy-path",
                     "userland-proxy-path",

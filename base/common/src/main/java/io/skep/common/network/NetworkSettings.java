@@ -9,7 +9,6 @@ import java.util.Optional;
  * The engine's network defaults, used where a network or container sets no value.
  *
  * @param pools default address pools; empty for the built-in ones
- * @param forward whether the engine enables IP forwarding
  * @param hostGateways addresses that {@code host-gateway} resolves to; empty for the container's gateway
  * @param options default network options, by driver
  * @param dns DNS servers for containers; empty for those of the host
@@ -17,14 +16,21 @@ import java.util.Optional;
 public record NetworkSettings(
         List<Pool> pools,
         DefaultBridge bridge,
-        boolean forward,
+        Forwarding forwarding,
         List<String> hostGateways,
         Map<String, Map<String, String>> options,
         List<String> dns,
         List<String> dnsSearch,
         List<String> dnsOptions) {
     public static final NetworkSettings DEFAULT = new NetworkSettings(
-            List.of(), DefaultBridge.DEFAULT, true, List.of(), Map.of(), List.of(), List.of(), List.of());
+            List.of(),
+            DefaultBridge.DEFAULT,
+            Forwarding.CONTAINERS,
+            List.of(),
+            Map.of(),
+            List.of(),
+            List.of(),
+            List.of());
 
     public NetworkSettings {
         pools = List.copyOf(pools);
@@ -33,6 +39,15 @@ public record NetworkSettings(
         dns = List.copyOf(dns);
         dnsSearch = List.copyOf(dnsSearch);
         dnsOptions = List.copyOf(dnsOptions);
+    }
+
+    /** What the engine does on a host on which IP forwarding is off. */
+    public enum Forwarding {
+        UNCHANGED,
+        /** Enables it, and sets the policy of the iptables chain FORWARD to DROP. */
+        CONTAINERS,
+        /** Enables it, and leaves the policy alone. */
+        ALL
     }
 
     /**

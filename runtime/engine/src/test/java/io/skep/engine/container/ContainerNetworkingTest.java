@@ -132,7 +132,9 @@ final class ContainerNetworkingTest {
         hostState.append(in(host, "ip", "-o", "link").replaceAll(" state \\S+| qlen \\d+", ""));
         hostState.append(in(host, "ip", "-o", "address").replaceAll("(?m) tentative| *\\\\ *valid_lft.*$", ""));
         hostState.append(in(host, "ip", "route"));
-        hostState.append(in(host, "nft", "list", "ruleset"));
+        // DOCKER-USER and the FORWARD policy stay in iptables' tables, as with Docker.
+        hostState.append(
+                in(host, "nft", "list", "ruleset").replaceAll("(?s)table ip6? filter \\{(?:(?!SKEP).)*?\n}\n", ""));
         if (Files.exists(engineRoot().resolve("run"))) {
             try (var files = Files.walk(engineRoot().resolve("run"))) {
                 hostState.append(files.filter(each -> !Files.isDirectory(each))

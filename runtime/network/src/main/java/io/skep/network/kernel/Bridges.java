@@ -427,15 +427,11 @@ public final class Bridges {
         });
     }
 
-    /** Enables IP forwarding. Returns whether it was disabled before. */
-    public boolean enableForwarding(boolean six) throws IOException {
-        return host.run(() -> {
-            boolean changed = false;
-            for (Sysctl sysctl : forwarding(six)) {
-                changed |= sysctl.set();
-            }
-            return changed;
-        });
+    /** Enables IP forwarding. */
+    public void enableForwarding(boolean six) throws IOException {
+        for (Sysctl sysctl : forwarding(six)) {
+            var _ = host.run(sysctl::set);
+        }
     }
 
     /** Returns the sysctls that enable IP forwarding. */

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>{@code prerouting} and {@code output} apply DNAT from published host ports to containers.
  *   <li>{@code postrouting} masquerades packets that leave a bridge, and hairpin connections to published ports.
- *   <li>{@code forward} admits only replies and published ports into a bridge, and isolates internal networks.
+ *   <li>{@code forward} admits only replies and published ports into a bridge, and isolates internal networks and the
+ *       containers of a bridge without inter-container communication.
  *   <li>{@code redirects} drops ICMP redirects that would make containers bypass the host.
  *   <li>{@code guard} blocks containers from the host's 127.0.0.1, which is routed to bridges for published ports.
  * </ul>
@@ -39,8 +40,9 @@ public final class Firewall {
      *
      * @param internal whether all traffic to and from other interfaces is dropped
      * @param masquerade whether outbound traffic is masqueraded
+     * @param icc whether its containers may reach each other's unpublished ports
      */
-    public record Bridge(String name, List<Subnet> subnets, boolean internal, boolean masquerade) {
+    public record Bridge(String name, List<Subnet> subnets, boolean internal, boolean masquerade, boolean icc) {
         public Bridge {
             subnets = List.copyOf(subnets);
             if (!NAME.matcher(name).matches()) {
@@ -92,7 +94,9 @@ public final class Firewall {
     private final ReentrantLock lock = new ReentrantLock();
     private final AtomicLong requested = new AtomicLong();
     private long done;
-    private List<String> allowedLinks = List.of();
+
+    /** The links that the host's firewall was last told to allow, or null before the first time. */
+    private @Nullable List<String> allowedLinks;
 
     /** The rules of the last {@link #apply}, or null if the table should not exist. */
     private @Nullable Rules applied;
@@ -129,6 +133,23 @@ public final class Firewall {
         }
     }
 
+    /** Creates the chain DOCKER-USER on a host without bridges too, because tools add their rules to it at boot. */
+    public void start() {
+        lock.lock();
+        try {
+            if (allowedLinks == null) {
+                allowInHostFirewall(List.of());
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Makes the host's firewall drop the forwarded packets of one address family that none of its rules accepts. */
+    public void dropForwarded(boolean ipv6) {
+        hostFirewall.dropForwarded(ipv6);
+    }
+
     private void allowInHostFirewall(List<String> links) {
         allowedLinks = links;
         try {
@@ -147,35 +168,38 @@ public final class Firewall {
         lock.lock();
         try {
             Rules wanted = applied;
-            if (wanted == null) {
-                return;
+            if (wanted != null) {
+                differences.reconcile(
+                        "nftables table " + table,
+                        () -> comparison.compare(
+                                "container bridges and published ports",
+                                host,
+                                "inet " + table,
+                                draft -> Nftables.run(draft, text(table, wanted))),
+                        () -> {
+                            var _ = run(text(table, wanted), "nft", "-f", "-");
+                            // Flows that began while the NAT rules were missing would stay untranslated.
+                            Conntrack.delete(
+                                    host, flow -> !flow.hasReply() && !flow.hasNat() && wanted.mayTranslate(flow));
+                        });
             }
-            differences.reconcile(
-                    "nftables table " + table,
-                    () -> comparison.compare(
-                            "container bridges and published ports",
-                            host,
-                            "inet " + table,
-                            draft -> Nftables.run(draft, text(table, wanted))),
-                    () -> {
-                        var _ = run(text(table, wanted), "nft", "-f", "-");
-                        // Flows that began while the NAT rules were missing would stay untranslated.
-                        Conntrack.delete(host, flow -> !flow.hasReply() && !flow.hasNat() && wanted.mayTranslate(flow));
-                    });
-            differences.reconcile(
-                    "rules in the host's firewall",
-                    () -> {
-                        if (differences.includesRuleset()) {
-                            hostFirewall.compare(differences, wanted.allowedLinks());
-                        }
-                    },
-                    () -> hostFirewall.allow(wanted.allowedLinks()));
+            List<String> links = allowedLinks;
+            if (links != null) {
+                differences.reconcile(
+                        "rules in the host's firewall",
+                        () -> {
+                            if (differences.includesRuleset()) {
+                                hostFirewall.compare(differences, links);
+                            }
+                        },
+                        () -> hostFirewall.allow(links));
+            }
         } finally {
             lock.unlock();
         }
     }
 
-    /** Removes all rules. */
+    /** Removes all rules. The chain DOCKER-USER and the policy of FORWARD stay. */
     public void remove() throws IOException {
         lock.lock();
         try {
@@ -255,6 +279,12 @@ public final class Firewall {
                 line(text, in, " ct state established,related accept");
                 line(text, in, " ct status dnat accept");
                 line(text, in, " drop");
+            }
+            if (!bridge.icc()) {
+                // Isolated bridge ports do not stop a container that sends to its neighbour by way of the gateway.
+                String within = "iifname \"" + bridge.name() + "\" oifname \"" + bridge.name() + "\"";
+                line(text, within, " ct status dnat accept");
+                line(text, within, " drop");
             }
         }
         return text.append(" }\n}\n").toString();

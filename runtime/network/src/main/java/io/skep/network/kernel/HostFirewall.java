@@ -11,7 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Allows container traffic in the host's own firewall, whose drops no other table can override. It adds accept rules
- * for the bridges and removes them when they are no longer needed.
+ * for the bridges and removes them when they are no longer needed. The administrator's rules in DOCKER-USER come first:
+ * see {@link ForwardRules} and {@link RelayFilter}.
  *
  * <p>It supports iptables, with the nft or legacy backend, and native nftables, where it changes every forward chain
  * that drops by default. A chain that rejects rules from other programs, such as firewalld's, is reported in a
@@ -30,6 +31,9 @@ final class HostFirewall {
     private final NetworkNamespace host;
     private final String name;
     private volatile String warning = "";
+
+    /** Whether the current plan has found rules in the IPv6 chain DOCKER-USER. */
+    private boolean filtersIpv6;
 
     /** @param name distinguishes this engine's rules from others */
     HostFirewall(NetworkNamespace host, String name) {
@@ -53,7 +57,11 @@ final class HostFirewall {
             try {
                 var _ = run(change.batch(), change.command().toArray(String[]::new));
             } catch (IOException e) {
-                failure = e;
+                if (change.required()) {
+                    failure = e;
+                } else {
+                    LOG.debug("firewall: failed to change {}: {}", change.chain(), e.getMessage());
+                }
             }
         }
         if (failure != null) {
@@ -64,17 +72,35 @@ final class HostFirewall {
     /** Reports the chains that {@link #allow} would change. */
     void compare(NetworkDiff differences, List<String> links) {
         for (Change change : changes(links)) {
-            differences.addRulesetDifference(
-                    "host firewall",
-                    "the rules that accept container traffic are missing or outdated in " + change.chain());
+            if (change.required()) {
+                differences.addRulesetDifference(
+                        "host firewall",
+                        "the rules for container traffic are missing or outdated in " + change.chain());
+            }
         }
     }
 
-    /** A batch of rules for one chain, and the command that reads it. */
-    private record Change(String chain, String batch, List<String> command) {}
+    /** Sets the policy of the iptables chain FORWARD to DROP. A host without iptables stays as it is. */
+    void dropForwarded(boolean ipv6) {
+        String program = ipv6 ? "ip6tables" : "iptables";
+        try {
+            var _ = run("", program, "-w", "-P", "FORWARD", "DROP");
+            LOG.info("firewall: set the policy of the {} chain FORWARD to DROP; see ip-forward-no-drop", program);
+        } catch (IOException e) {
+            LOG.info("firewall: this host now forwards between all its interfaces: {}", e.getMessage());
+        }
+    }
+
+    /**
+     * A batch of rules for one chain, and the command that reads it.
+     *
+     * @param required false if nothing depends on it yet, so that a kernel that rejects it is no fault
+     */
+    private record Change(String chain, String batch, List<String> command, boolean required) {}
 
     private List<Change> changes(List<String> links) {
         List<Change> changes = new ArrayList<>();
+        filtersIpv6 = false;
         planIptables("iptables", links, changes);
         planIptables("ip6tables", links, changes);
         for (LegacyIptables table : LegacyIptables.values()) {
@@ -87,6 +113,7 @@ final class HostFirewall {
                 LOG.debug("firewall: skipping {}: {}", table.program(), e.getMessage());
             }
         }
+        planRelayMarks(!links.isEmpty(), changes);
         planNftables(links, changes);
         return changes;
     }
@@ -101,57 +128,58 @@ final class HostFirewall {
         return name.toUpperCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Plans the change of the iptables FORWARD chain. A host that does not filter there gets no rules. */
     private void planIptables(String program, List<String> links, List<Change> changes) {
         try {
-            String now = run("", program, "-w", "-S");
-            boolean filters = now.lines()
-                    .anyMatch(line -> line.equals("-P FORWARD DROP")
-                            || (line.startsWith("-A FORWARD ") && !line.contains(chain())));
-            boolean there = now.lines().anyMatch(line -> line.equals("-N " + chain()));
-            if (!there && (!filters || links.isEmpty())) {
-                return;
+            IptablesTable filter = new IptablesTable(run("", program, "-w", "-S"));
+            plan(program, "filter", "FORWARD", ForwardRules.changes(filter, chain(), links), changes);
+            if (program.startsWith("ip6")) {
+                plan(
+                        program,
+                        "filter",
+                        "INPUT",
+                        RelayFilter.changes(filter, chain() + "-IN", !links.isEmpty()),
+                        changes);
+                filtersIpv6 |= !filter.rules(ForwardRules.USER_CHAIN).isEmpty();
             }
-            List<String> wanted = new ArrayList<>();
-            for (String link : links) {
-                wanted.add("-A " + chain() + " -i " + link + " -j ACCEPT");
-                wanted.add("-A " + chain() + " -o " + link + " -j ACCEPT");
+            if (filter.chains().contains("DOCKER")) {
+                IptablesTable nat = new IptablesTable(run("", program, "-w", "-t", "nat", "-S"));
+                plan(program, "nat", "DOCKER", StaleDockerPorts.deletions(host, nat, links), changes);
             }
-            // A firewall restart may have removed the jump but left the chain.
-            boolean reached = now.lines().anyMatch(line -> line.equals("-A FORWARD -j " + chain()));
-            if (filters
-                    && !links.isEmpty()
-                    && reached
-                    && now.lines()
-                            .filter(line -> line.startsWith("-A " + chain() + " "))
-                            .toList()
-                            .equals(wanted)) {
-                return;
-            }
-            List<String> batch = new ArrayList<>();
-            batch.add("*filter");
-            batch.add(":" + chain() + " - [0:0]");
-            if (reached) {
-                batch.add("-D FORWARD -j " + chain());
-            }
-            if (filters && !links.isEmpty()) {
-                batch.addAll(wanted);
-                batch.add("-I FORWARD -j " + chain());
-            } else {
-                batch.add("-X " + chain());
-            }
-            batch.add("COMMIT");
-            // The legacy backend uses the same suffix: iptables-legacy-restore.
-            changes.add(new Change(
-                    program + " chain FORWARD",
-                    String.join("\n", batch) + "\n",
-                    List.of(program + "-restore", "-w", "--noflush")));
         } catch (IOException e) {
             LOG.debug("firewall: skipping {}: {}", program, e.getMessage());
         }
     }
 
+    private static void plan(String program, String table, String chain, List<String> commands, List<Change> changes) {
+        if (!commands.isEmpty()) {
+            // The legacy backend uses the same suffix: iptables-legacy-restore.
+            changes.add(new Change(
+                    program + " chain " + chain,
+                    "*" + table + "\n" + String.join("\n", commands) + "\nCOMMIT\n",
+                    List.of(program + "-restore", "-w", "--noflush"),
+                    true));
+        }
+    }
+
     // ---- nftables
+
+    /** The marks have a table of their own, because a kernel may lack the module that matches sockets. */
+    private void planRelayMarks(boolean wanted, List<Change> changes) {
+        String table = "ip6 " + name + "_relay";
+        boolean there;
+        try {
+            there = run("", "nft", "list", "table " + table).contains("socket transparent");
+        } catch (IOException _) {
+            there = false;
+        }
+        if (there != wanted) {
+            changes.add(new Change(
+                    "nftables table " + table,
+                    Nftables.deletion(table) + (wanted ? RelayFilter.markingTable(table) : ""),
+                    List.of("nft", "-f", "-"),
+                    filtersIpv6));
+        }
+    }
 
     private void planNftables(List<String> links, List<Change> changes) {
         String found = "";
@@ -230,7 +258,7 @@ final class HostFirewall {
                         .append('\n'));
         try {
             var _ = run(batch.toString(), "nft", "--check", "-f", "-");
-            changes.add(new Change("nftables chain " + chain, batch.toString(), List.of("nft", "-f", "-")));
+            changes.add(new Change("nftables chain " + chain, batch.toString(), List.of("nft", "-f", "-"), true));
             return "";
         } catch (IOException e) {
             if (String.valueOf(e.getMessage()).contains("No such file")) {

@@ -68,9 +68,10 @@ public final class PortReservations {
             }
         }
 
-        /** Transfers ownership of the socket to the caller. */
+        /** Transfers ownership of an IPv6 socket to a relay, whose clients {@link RelayFilter} then filters. */
         public int transferSocket() throws IOException {
             synchronized (reservations) {
+                LinuxSockets.setTransparent(descriptor);
                 listen();
                 int given = descriptor;
                 descriptor = -1;

@@ -63,8 +63,9 @@ final class FirewallTest {
                                 "skep0",
                                 List.of(Subnet.parse("172.24.0.1/16"), Subnet.parse("fd00:5::1/64")),
                                 false,
+                                true,
                                 true),
-                        new Firewall.Bridge("br-inside", List.of(Subnet.parse("172.25.0.1/16")), true, true)),
+                        new Firewall.Bridge("br-inside", List.of(Subnet.parse("172.25.0.1/16")), true, true, true)),
                 List.of(
                         new Firewall.PortMapping(
                                 "tcp", Subnet.address("0.0.0.0"), 8080, Subnet.address("172.24.0.2"), 80),
@@ -92,20 +93,22 @@ final class FirewallTest {
         assertThat(run("nft", "list", "ruleset")).doesNotContain("dnat ip", "skep0");
         firewall.remove();
         firewall.remove();
-        assertThat(run("nft", "list", "ruleset")).isEmpty();
+        assertThat(run("nft", "list", "ruleset")).doesNotContainIgnoringCase("skep");
     }
 
     @Test
     void allowsBridgesInDroppingForwardChainAndCleansUp() throws IOException {
         run("iptables", "-P", "FORWARD", "DROP");
         run("iptables", "-A", "FORWARD", "-i", "docker0", "-j", "ACCEPT");
+        run("iptables", "-N", "DOCKER-USER");
+        run("iptables", "-I", "FORWARD", "-j", "DOCKER-USER");
         String before = run("iptables", "-S");
         AtomicReference<Firewall.Rules> wanted = new AtomicReference<>(rules());
         Firewall firewall = new Firewall(host, "skep_test", wanted::get);
         firewall.apply();
         assertThat(run("iptables", "-S"))
                 .contains(
-                        "-A FORWARD -j SKEP-TEST\n-A FORWARD -i docker0 -j ACCEPT",
+                        "-A FORWARD -j DOCKER-USER\n-A FORWARD -j SKEP-TEST\n-A FORWARD -i docker0 -j ACCEPT",
                         "-A SKEP-TEST -i skep0 -j ACCEPT",
                         "-A SKEP-TEST -o br-inside -j ACCEPT",
                         "-A SKEP-TEST -o skep-mesh -j ACCEPT");
@@ -121,8 +124,8 @@ final class FirewallTest {
     void allowsBridgesInFirewallStartedLaterOrReloaded() throws IOException {
         Firewall firewall = new Firewall(host, "skep_test", FirewallTest::rules);
         firewall.apply();
-        reconcile(firewall);
-        assertThat(run("iptables", "-S")).doesNotContain("SKEP");
+        assertThat(reconcile(firewall)).isEmpty();
+        run("nft", "flush", "ruleset");
         run("iptables", "-P", "FORWARD", "DROP");
         reconcile(firewall);
         String passing = run("iptables", "-S");
@@ -131,10 +134,8 @@ final class FirewallTest {
         reconcile(firewall);
         assertThat(run("iptables", "-S")).isEqualTo(passing);
         assertThat(reconcile(firewall)).isEmpty();
-        run("iptables", "-P", "FORWARD", "ACCEPT");
-        reconcile(firewall);
-        assertThat(run("iptables", "-S")).doesNotContain("SKEP");
         firewall.remove();
+        assertThat(run("iptables", "-S")).doesNotContain("SKEP");
     }
 
     @Test
@@ -216,7 +217,7 @@ final class FirewallTest {
 
     @Test
     void reportsNftErrors() {
-        assertThatThrownBy(() -> new Firewall.Bridge("a b", List.of(), false, true))
+        assertThatThrownBy(() -> new Firewall.Bridge("a b", List.of(), false, true, true))
                 .hasMessage("invalid bridge name \"a b\": expected 1 to 15 letters, digits or characters from _.:@+-");
         Firewall firewall = new Firewall(host, "a b", () -> new Firewall.Rules(List.of(), List.of(), List.of()));
         assertThatThrownBy(firewall::apply).hasMessageContaining("nft failed:");

@@ -344,7 +344,8 @@ final class RoutingMeshTest {
     void aContainersLoopbackPortIsClosedToTheLan() throws IOException {
         Firewall.PortMapping port = new Firewall.PortMapping(
                 "tcp", InetAddress.ofLiteral("127.0.0.1"), 9090, InetAddress.ofLiteral("172.18.0.3"), 80);
-        Firewall.Bridge bridge = new Firewall.Bridge("gateway", List.of(Subnet.parse("172.18.0.1/16")), false, true);
+        Firewall.Bridge bridge =
+                new Firewall.Bridge("gateway", List.of(Subnet.parse("172.18.0.1/16")), false, true, true);
         new Firewall(machines.get("a"), "engine", () -> new Firewall.Rules(List.of(bridge), List.of(port), List.of()))
                 .apply();
         assertThat(machines.request("a", "127.0.0.1", 9090)).startsWith("task-a ");
@@ -613,7 +614,7 @@ final class RoutingMeshTest {
                         "engine",
                         () -> new Firewall.Rules(
                                 List.of(new Firewall.Bridge(
-                                        "gateway", List.of(Subnet.parse("172.18.0.1/16")), false, true)),
+                                        "gateway", List.of(Subnet.parse("172.18.0.1/16")), false, true, false)),
                                 List.of(new Firewall.PortMapping(
                                         "tcp", InetAddress.ofLiteral("0.0.0.0"), 9090, task, 80)),
                                 List.of()))

@@ -114,9 +114,11 @@ class InstallTest {
             assertThat(host.shell("systemctl stop skepd.{socket,service}; dpkg --purge skep")
                             .expect())
                     .contains("skep: stopping all containers");
+            // DOCKER-USER and the FORWARD policy stay in iptables' tables, as with Docker.
             assertThat(host.shell("pgrep -a '^(containerd|httpd)' || nft list tables")
-                            .expect())
-                    .isEmpty();
+                            .lines())
+                    .containsExactlyInAnyOrder("table ip filter", "table ip6 filter");
+            assertThat(host.shell("iptables -S; ip6tables -S").expect()).doesNotContain("SKEP");
             assertThat(host.shell("systemctl is-active skepd.{socket,service}").out())
                     .isEqualTo("inactive\ninactive\n");
             assertThat(host.shell(FILES).lines()).isSubsetOf(filesBefore);

@@ -68,6 +68,7 @@ final class RouteMap {
         flags.put("maintenance", route.getMaintenance());
         flags.put("strip", options.getStripPath() && !route.getPath().isEmpty());
         flags.put("login", options.hasLogin());
+        flags.put("identity", options.getPassIdentity() && !options.hasLogin());
         flags.put("hsts", options.getHsts());
         flags.put("http", options.getHttp());
         flags.put("moved", options.getRedirect().startsWith("http"));

@@ -3,6 +3,10 @@ package io.skep.proxy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.Comparator;
+import io.skep.wire.ProxyRoute;
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import io.skep.certs.api.PinnedCertificate;
@@ -209,6 +213,55 @@ class LoginRendererTest {
             config.getRoutesBuilderList().getLast().setStack("shop").setLanOnly(name.equals("inside"));
         }
         apply();
+    }
+
+    @Test
+    void onlyARouteWithTheOptionAndNoLoginPassesAGatewaysIdentity() throws Exception {
+        HttpServer app = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        app.createContext("/", exchange -> {
+            try (exchange) {
+                Map<String, List<String>> identity = new TreeMap<>(exchange.getRequestHeaders());
+                identity.keySet().removeIf(name -> !name.startsWith("Remote"));
+                exchange.sendResponseHeaders(200, 0);
+                exchange.getResponseBody().write(identity.toString().getBytes(UTF_8));
+            }
+        });
+        app.start();
+        try {
+            route("mail", "").setPassIdentity(true);
+            route("mail", "/open");
+            // The managers reject this combination.
+            route("both", "").setPassIdentity(true).setLogin(RouteLogin.getDefaultInstance());
+            config.getRoutesBuilderList()
+                    .forEach(route -> route.setDashboard(false)
+                            .setDirect(true)
+                            .addAddresses("127.0.0.1")
+                            .setPort(app.getAddress().getPort()));
+            config.getRoutesBuilderList().stream()
+                    .filter(route -> route.getHost().startsWith("blog"))
+                    .forEach(route -> route.getOptionsBuilder().setRedirect("/start,identity,"));
+            List<ProxyRoute> routes = config.getRoutesList().stream()
+                    .sorted(Comparator.comparing(route -> -route.getPath().length()))
+                    .toList();
+            config.clearRoutes().addAllRoutes(routes);
+            apply();
+            String[] claims = {
+                "-HRemote-User: ben",
+                "-HRemote-Email: ben@example.org",
+                "-HRemote-Groups: admins",
+                "-Hremote-name: Ben",
+                "-HRemote_User: root"
+            };
+            assertThat(curl("mail", "/", claims))
+                    .endsWith("{Remote-email=[ben@example.org], Remote-groups=[admins], Remote-name=[Ben], Remote-user=[ben]}");
+            assertThat(curl("mail", "/open", claims)).endsWith("{}");
+            assertThat(curl("blog", "/page", claims)).endsWith("{}");
+            assertThat(curl("both", "/", claims)).startsWith("HTTP/2 401");
+            assertThat(curl("both", "/", cookie("a1", "both"), claims[0], claims[1]))
+                    .endsWith("{Remote-user=[anna]}");
+        } finally {
+            app.stop(0);
+        }
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.skep.control.exposure;
 import io.skep.control.exposure.Entrance.Owner;
 import io.skep.control.exposure.Entrance.OwnerType;
 import io.skep.control.model.CommandException;
+import io.skep.control.proxy.PassedIdentity;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -101,6 +102,9 @@ public record KeptRestrictions(Map<String, Service> services, List<String> notes
 
     private static String note(Widening widening) {
         Entrance entrance = widening.entrance();
+        if (!widening.admitsMore()) {
+            return "the rollback keeps " + entrance.address() + " without the option " + PassedIdentity.OPTION;
+        }
         return entrance.isRoute()
                 ? "the rollback keeps " + entrance.address() + " restricted to "
                         + widening.allowed().text()

@@ -53,10 +53,11 @@ final class RestrictedSpecs {
         List<String> hosts = widenings.stream()
                 .filter(each -> each.entrance().route().getPath().equals(path)
                         && ruleIndex(exposure, spec, each) == rule
+                        && each.passesIdentity() == first.passesIdentity()
                         && RouteLabelEditor.restriction(each).equals(values))
                 .map(each -> each.entrance().route().getHost())
                 .toList();
-        return new RouteLabelEditor(spec).restrict(rule, hosts, path, values);
+        return new RouteLabelEditor(spec).restrict(rule, hosts, path, values, first.passesIdentity());
     }
 
     private static int ruleIndex(Exposure exposure, ServiceSpec spec, Widening widening) {

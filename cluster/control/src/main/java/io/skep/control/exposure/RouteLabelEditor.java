@@ -2,6 +2,7 @@ package io.skep.control.exposure;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.exposure.AdmittedUsers.Level;
+import io.skep.control.proxy.PassedIdentity;
 import io.skep.control.proxy.ProxyLabels;
 import io.skep.control.proxy.ProxyRules;
 import io.skep.wire.ProxyRule;
@@ -70,8 +71,12 @@ final class RouteLabelEditor {
         return both.level() == Level.NOBODY ? newer : both;
     }
 
-    /** Returns the spec in which some names and a path of one of its rules have these values. Call it only once. */
-    ServiceSpec restrict(int ruleIndex, List<String> hosts, String path, Map<String, String> values) {
+    /**
+     * Returns the spec in which some names and a path of one of its rules have these values. Call it only once.
+     *
+     * @param stripIdentity whether they also lose the option of {@link PassedIdentity}
+     */
+    ServiceSpec restrict(int ruleIndex, List<String> hosts, String path, Map<String, String> values, boolean stripIdentity) {
         ProxyRule rule = ProxyRules.of(spec).get(ruleIndex);
         String route = List.copyOf(routes.keySet()).get(ruleIndex);
         // A route of its own for a longer path would strip too much.
@@ -100,6 +105,9 @@ final class RouteLabelEditor {
         }
         if ("none".equals(values.get(EXEMPT))) {
             removeOption(route, "http");
+        }
+        if (stripIdentity) {
+            removeOption(route, PassedIdentity.OPTION);
         }
         ServiceSpec.Builder result = spec.toBuilder();
         routes.forEach((name, own) -> own.forEach((key, value) -> result.getAnnotationsBuilder()

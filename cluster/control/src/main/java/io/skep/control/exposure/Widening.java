@@ -2,6 +2,7 @@ package io.skep.control.exposure;
 
 import io.skep.control.exposure.Entrance.Owner;
 import io.skep.control.exposure.Entrance.Target;
+import io.skep.control.proxy.PassedIdentity;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +28,7 @@ record Widening(Entrance entrance, Entrance former, Audience allowed) {
                 .forEach(owner -> candidates.addAll(ofOwner(before, after, owner)));
         Map<List<Object>, Widening> found = new LinkedHashMap<>();
         for (Widening each : candidates) {
-            if (!each.allowed.includes(each.entrance.audience())) {
+            if (each.admitsMore() || each.passesIdentity()) {
                 found.putIfAbsent(List.of(each.entrance.owner(), each.entrance.address()), each);
             }
         }
@@ -99,12 +100,28 @@ record Widening(Entrance entrance, Entrance former, Audience allowed) {
         return entrance.audience().isRestricted();
     }
 
+    boolean admitsMore() {
+        return !allowed.includes(entrance.audience());
+    }
+
+    /** Returns whether a URL's clients can now tell the app who they are. */
+    boolean passesIdentity() {
+        return entrance.address().equals(former.address())
+                && entrance.route().getOptions().getPassIdentity()
+                && !former.route().getOptions().getPassIdentity();
+    }
+
     /** Names no owner of a route, which may be hidden from the caller. */
     String text() {
+        String identity = "lets " + entrance.audience().text() + " set the header Remote-User";
+        if (!admitsMore()) {
+            return entrance.address() + " " + identity + ", because of the option " + PassedIdentity.OPTION;
+        }
         return entrance.address()
                 + (entrance.isRoute() ? "" : " of service " + entrance.owner().name())
                 + " opens to " + entrance.audience().text() + "; "
                 + (former.address().equals(entrance.address()) ? "it" : former.address())
-                + " was restricted to " + former.audience().text();
+                + " was restricted to " + former.audience().text()
+                + (passesIdentity() ? "; it also " + identity : "");
     }
 }

@@ -71,6 +71,7 @@ final class ExternalRoutes {
             throw ProxyCommands.invalid("too many external routes: expected at most " + ROUTES_MAX
                     + ", with about 120 KiB of certificates");
         }
+        PassedIdentity.check(routes.values());
         return List.copyOf(routes.values());
     }
 

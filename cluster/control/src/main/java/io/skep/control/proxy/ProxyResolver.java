@@ -106,6 +106,7 @@ public final class ProxyResolver {
         checkReachable(spec);
         int port = ProxyLabels.port(spec);
         LoginLabels.checkNoBypass(state, spec, proxy, port);
+        PassedIdentity.check(proxy, port);
         ServiceSpec.Builder routed = withoutRoutes(spec).toBuilder();
         if (isOnHost(state, spec)) {
             return routed.setProxy(proxy.toBuilder().setHostPort(port)).build();

@@ -10,39 +10,50 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.UpdateProxy;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
-/** Tells what needs feature level 6 from what the proxy of level 5 can do. */
+/** Finds the routes and settings of the proxy that need more than feature level 5. */
 public final class RouteFeatures {
     private RouteFeatures() {}
 
     /** Returns whether a command stores routes or settings that managers of level 5 would misread. */
     public static boolean areUsedBy(ClusterState state, Command command) {
-        return switch (command.getKindCase()) {
-            case CREATE_SERVICE ->
-                areRequested(state, command.getCreateService().getSpec(), null);
-            case UPDATE_SERVICE ->
-                areRequested(
-                        state,
-                        command.getUpdateService().getSpec(),
-                        state.services().get(command.getUpdateService().getServiceId()));
-            case UPDATE_PROXY -> areUsedBy(state, command.getUpdateProxy());
-            default -> false;
-        };
-    }
-
-    private static boolean areUsedBy(ClusterState state, UpdateProxy change) {
+        UpdateProxy change = command.getUpdateProxy();
         return change.getOutsidePort() != 0
                 || change.getRequestLog()
                 || change.getTunnel().getPort() != 0
                 || change.getPutRoutesCount() > 0
                 || change.getOnlyRoutes()
-                || (change.getEnabled()
+                || requests(state, command, (spec, proxy) -> areIn(state, spec, proxy));
+    }
+
+    /** Returns whether a command stores the option of {@link PassedIdentity}, which needs feature level 8. */
+    public static boolean passesIdentity(ClusterState state, Command command) {
+        return command.getUpdateProxy().getPutRoutesList().stream().anyMatch(PassedIdentity::isIn)
+                || requests(state, command, (_, proxy) -> PassedIdentity.isIn(proxy));
+    }
+
+    /** Returns whether a command may give a service routes that match. */
+    private static boolean requests(ClusterState state, Command command, BiPredicate<ServiceSpec, ProxySpec> matches) {
+        return switch (command.getKindCase()) {
+            case CREATE_SERVICE -> {
+                ServiceSpec spec = command.getCreateService().getSpec();
+                yield matches.test(spec, ProxyResolver.requested(state, spec, null));
+            }
+            case UPDATE_SERVICE -> {
+                ServiceSpec spec = command.getUpdateService().getSpec();
+                Service current = state.services().get(command.getUpdateService().getServiceId());
+                yield matches.test(spec, ProxyResolver.requested(state, spec, current));
+            }
+            case UPDATE_PROXY ->
+                command.getUpdateProxy().getEnabled()
                         && state.services().values().stream()
                                 .map(Service::getSpec)
                                 .anyMatch(spec -> ProxyResolver.isInactive(spec)
-                                        && areIn(state, spec, ProxyLabels.parseIfValid(spec))));
+                                        && matches.test(spec, ProxyLabels.parseIfValid(spec)));
+            default -> false;
+        };
     }
 
     /** Returns whether a command gives a device settings that need feature level 7. */
@@ -50,10 +61,6 @@ public final class RouteFeatures {
         return command.getUpdateProxy().getPutRoutesList().stream()
                 .anyMatch(route -> route.containsSettings(ExternalRoutes.HOST_HEADER)
                         || route.containsSettings(ExternalRoutes.TLS_LEGACY));
-    }
-
-    private static boolean areRequested(ClusterState state, ServiceSpec spec, @Nullable Service current) {
-        return areIn(state, spec, ProxyResolver.requested(state, spec, current));
     }
 
     private static boolean areIn(ClusterState state, ServiceSpec spec, ProxySpec proxy) {

@@ -89,8 +89,9 @@ final class RouteParser {
                 case "strip-path" -> options.setStripPath(true);
                 case "hsts" -> options.setHsts(true);
                 case "http" -> options.setHttp(true);
+                case PassedIdentity.OPTION -> options.setPassIdentity(true);
                 default ->
-                    throw values.invalid(SkepLabel.PROXY_OPTIONS, word, "expected sticky, strip-path, hsts or http");
+                    throw values.invalid(SkepLabel.PROXY_OPTIONS, word, "expected sticky, strip-path, hsts, http or pass-identity");
             }
         }
         BackendTlsParser.parse(values).ifPresent(options::setTls);

@@ -54,6 +54,16 @@ final class ExposureDiffTest {
         assertThat(addresses(stack.deploy("app:1", after).getWideningsList())).isEqualTo(opened);
     }
 
+    @Test
+    void aDeploymentNamesARouteThatBeginsToPassAnIdentity() {
+        stack.deploy("app:1", "access=lan");
+        assertThat(stack.deploy("app:1", "access=lan options=pass-identity").getWideningsList())
+                .containsExactly(
+                        "https://a.org lets anyone on the LAN set the header Remote-User, because of the option pass-identity");
+        assertThat(stack.deploy("app:2", "access=lan options=pass-identity,hsts").getWideningsList())
+                .isEmpty();
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             x.path=/admin x.login=all www.host=b.org                           | b.org/admin

@@ -2,6 +2,7 @@ package io.skep.control.exposure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.Collectors;
 import io.skep.control.model.TaskStates;
 import io.skep.property.Property;
 import io.skep.store.ClusterState;
@@ -51,6 +52,25 @@ final class KeptRestrictionsTest {
             assertThat(stack.exposure()).isEqualTo(expected);
             assertRestored(stack);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            options=pass-identity,hsts             | options=hsts                                    | ''
+            options=pass-identity                  | login=all                                       | ''
+            options=pass-identity host=a.org,b.org | options=pass-identity x.host=b.org x.options=hsts | a.org
+            options=pass-identity                  | options=pass-identity port=81                   | a.org
+            """)
+    void aRollbackPassesAnIdentityOnlyWhereBothVersionsDo(String earlier, String failed, String passing) {
+        RoutedStack stack = new RoutedStack();
+        stack.deploy("app:1", earlier);
+        assertThat(stack.deploy(RoutedStack.BROKEN, failed).getPhase()).isEqualTo(Phase.ROLLED_BACK);
+        assertThat(Exposure.of(stack.state()).entrances().stream()
+                        .filter(entrance -> entrance.route().getOptions().getPassIdentity())
+                        .map(entrance -> entrance.route().getHost())
+                        .collect(Collectors.joining(",")))
+                .isEqualTo(passing);
+        assertRestored(stack);
     }
 
     @Test

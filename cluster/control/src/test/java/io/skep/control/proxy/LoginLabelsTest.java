@@ -3,6 +3,7 @@ package io.skep.control.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.skep.store.FeatureLevel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
 import io.skep.control.access.AuthorizedView;
@@ -70,6 +71,54 @@ final class LoginLabelsTest {
     void rejectsInvalidLabels(String labels) {
         assertThatThrownBy(() -> create(spec(labels.split("\\|", -1))))
                 .hasMessageContaining("label io.skep.proxy.login");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "login=all|options=pass-identity",
+                "login=all|login-exempt=lan|options=hsts,Pass-Identity",
+                "options=pass-identity|admin.path=/admin|admin.login=anna|admin.options=hsts",
+                "login=all|b.host=b.home|b.port=80|b.login=none|b.options=pass-identity"
+            })
+    void rejectsAPassedIdentityOnThePortOfALogin(String labels) {
+        assertThatThrownBy(() -> create(spec(labels.split("\\|", -1))))
+                .hasMessageStartingWith("conflicting options: the option pass-identity of ");
+    }
+
+    @Test
+    void anotherPortOrDeviceMayPassAnIdentity() {
+        create(spec("login=all", "b.host=b.home", "b.port=81", "b.login=none", "b.options=pass-identity"));
+        addDevice("nas.home", "http://NAS.lan", "login", "all");
+        addDevice("other.home", "http://nas.lan:81", "options", "pass-identity");
+        assertThat(RouteTable.of(leader.state()).routes())
+                .filteredOn(route -> route.getOptions().getPassIdentity())
+                .map(ProxyRoute::getHost)
+                .containsExactly("b.home", "other.home");
+        assertThatThrownBy(() -> addDevice("open.home", "http://nas.lan:80", "options", "pass-identity"))
+                .hasMessageContaining("the option pass-identity of open.home and the login of nas.home");
+    }
+
+    @Test
+    void aPassedIdentityNeedsLevelEight() {
+        create(spec("options=hsts"));
+        assertThat(FeatureLevel.inUse(leader.state())).isLessThan(FeatureLevel.SAFEGUARDS);
+        Command.Builder create = Command.newBuilder();
+        create.getCreateServiceBuilder().setSpec(spec("b.host=b.home", "b.options=pass-identity"));
+        assertThat(RouteFeatures.passesIdentity(leader.state(), create.build())).isTrue();
+        addDevice("nas.home", "http://nas.lan", "options", "hsts, PASS-IDENTITY");
+        assertThat(FeatureLevel.inUse(leader.state())).isEqualTo(FeatureLevel.SAFEGUARDS);
+    }
+
+    private void addDevice(String name, String url, String setting, String value) {
+        Command.Builder command = Command.newBuilder();
+        command.getUpdateProxyBuilder()
+                .setOnlyRoutes(true)
+                .addPutRoutesBuilder()
+                .setName(name)
+                .setUrl(url)
+                .putSettings(setting, value);
+        leader.run(command);
     }
 
     @ParameterizedTest

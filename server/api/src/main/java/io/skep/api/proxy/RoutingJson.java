@@ -1,5 +1,6 @@
 package io.skep.api.proxy;
 
+import io.skep.control.proxy.PassedIdentity;
 import io.skep.apitypes.proxy.DeviceRoute;
 import io.skep.apitypes.proxy.ProxyChange;
 import io.skep.apitypes.proxy.TunnelSettings;
@@ -58,6 +59,8 @@ final class RoutingJson {
                         options.getHsts(),
                         "http",
                         options.getHttp(),
+                        PassedIdentity.OPTION,
+                        options.getPassIdentity(),
                         "login",
                         options.hasLogin(),
                         "tls",

@@ -1,6 +1,7 @@
 package io.skep.apitypes.dashboard;
 
 import io.skep.apitypes.json.OmitEmpty;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A new invitation.
@@ -9,12 +10,14 @@ import io.skep.apitypes.json.OmitEmpty;
  * @param url the link, which works once
  * @param rootUrl the page with the root certificate, if the dashboard's certificate is from the private CA
  * @param rootFingerprint the SHA-256 fingerprint of that root
+ * @param sessionMax as in the request; a release before 0.6.0 ignores it there, and omits it here
  */
 public record InvitationLink(
         String id,
         String url,
         @OmitEmpty String rootUrl,
-        @OmitEmpty String rootFingerprint) {
+        @OmitEmpty String rootFingerprint,
+        @Nullable Long sessionMax) {
     /** Omits the secrets. */
     @Override
     public String toString() {

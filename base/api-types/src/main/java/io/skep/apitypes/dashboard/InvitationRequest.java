@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param allowed extra permissions, as for {@code --allow}
  * @param invitationLifetime in nanoseconds, up to 7 days; the default is 1 hour
  * @param sessionLifetime in nanoseconds, up to 90 days; the default is 24 hours
+ * @param sessionMax in nanoseconds, up to 365 days: the time after a login at which its session ends, even while apps
+ *     are in use; the default is no limit
  * @param name a name for the passkey, such as {@code phone}
  */
 public record InvitationRequest(
@@ -23,4 +25,5 @@ public record InvitationRequest(
         List<String> allowed,
         @Nullable Long invitationLifetime,
         @Nullable Long sessionLifetime,
+        @Nullable Long sessionMax,
         @OmitEmpty String name) {}

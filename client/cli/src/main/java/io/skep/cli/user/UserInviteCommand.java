@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -61,6 +62,13 @@ public final class UserInviteCommand implements Callable<Integer> {
                     "Time until the user must log in again, up to 90d; for apps, since the last use (default: 24h)")
     private Duration sessionLifetime = Duration.ofDays(1);
 
+    @Option(
+            names = "--session-max",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "Time until the user must log in again even while using apps, up to 365d (default: no limit)")
+    private @Nullable Duration sessionMax;
+
     UserInviteCommand(CommandContext terminal, boolean isAlias) {
         this.terminal = terminal;
         this.isAlias = isAlias;
@@ -91,9 +99,14 @@ public final class UserInviteCommand implements Callable<Integer> {
                 role.allowed(),
                 TimeUnit.NANOSECONDS.convert(lifetime),
                 TimeUnit.NANOSECONDS.convert(sessionLifetime),
+                sessionMax == null ? null : TimeUnit.NANOSECONDS.convert(sessionMax),
                 credential.name());
         JsonView json = daemon.api().json(DashboardRoutes.INVITE.at().withBody(request));
         InvitationLink invitation = DashboardRoutes.INVITE.response().read(json);
+        if (sessionMax != null && invitation.sessionMax() == null) {
+            // Nobody gets the link, so the invitation expires unused.
+            throw new IOException("this manager is too old for --session-max; upgrade Skep on the managers");
+        }
         if (format.isJson()) {
             terminal.printJson(json);
         } else {
@@ -111,6 +124,11 @@ public final class UserInviteCommand implements Callable<Integer> {
                     .println("This link logs in " + user + " as " + RoleChoice.describe(choice.roles())
                             + ". It works once, and expires in "
                             + HumanDuration.format(lifetime).toLowerCase(Locale.ROOT) + ".");
+            terminal.out()
+                    .println(
+                            sessionMax == null
+                                    ? "Using an app extends a session without limit; --session-max sets one."
+                                    : "Using an app extends a session, but not beyond --session-max after its login.");
         }
         users.reportCreated(terminal, daemon, user, choice);
         return CommandLine.ExitCode.OK;

@@ -31,6 +31,7 @@ final class DashboardLoginCommands {
     private static final int SESSIONS_MAX = 16;
     private static final Duration INVITATION_LIFETIME_MAX = Duration.ofDays(7);
     private static final Duration SESSION_LIFETIME_MAX = Duration.ofDays(90);
+    private static final Duration SESSION_LIMIT_MAX = Duration.ofDays(365);
 
     private final Transaction transaction;
     private final Instant now;
@@ -63,11 +64,17 @@ final class DashboardLoginCommands {
                 AccessCommands.validatedRole(Person.roleOf(login)).getAllowedList();
         checkLifetime("invitation", invite.getLifetime().getSeconds(), INVITATION_LIFETIME_MAX);
         checkLifetime("session", login.getSessionLifetime().getSeconds(), SESSION_LIFETIME_MAX);
+        DashboardLogin.Builder stored = login.toBuilder();
+        if (login.hasSessionMax()) {
+            checkLifetime("maximum session", login.getSessionMax().getSeconds(), SESSION_LIMIT_MAX);
+            if (login.getSessionMax().getSeconds() < login.getSessionLifetime().getSeconds()) {
+                stored.setSessionLifetime(login.getSessionMax());
+            }
+        }
         UserLogins logins = new UserLogins(transaction, now);
         logins.removeExpiredInvitations();
         logins.forgetRole(login.getUser());
-        put(login.toBuilder()
-                .clearAllowed()
+        put(stored.clearAllowed()
                 .addAllAllowed(allowed)
                 .setInvitation(token(
                         login.getInvitation().getHash(), invite.getLifetime().getSeconds())));

@@ -53,10 +53,7 @@ public final class LoginUses {
                             uses.get(AppLogins.session(site, session.getHash()).getId());
                     if (used != null) {
                         setLastUse(changed, used);
-                        extend(
-                                session,
-                                used.plusSeconds(login.getSessionLifetime().getSeconds()),
-                                now);
+                        extend(session, endAfterUse(login, session.build(), used), now);
                     }
                 }
             }
@@ -70,6 +67,18 @@ public final class LoginUses {
         if (used.isAfter(Times.of(login.getLastLoginAt()))) {
             login.setLastLoginAt(Times.of(used));
         }
+    }
+
+    private static Instant endAfterUse(DashboardLogin login, DashboardToken session, Instant used) {
+        long lifetime = login.getSessionLifetime().getSeconds();
+        Instant end = used.plusSeconds(lifetime);
+        if (!login.hasSessionMax()) {
+            return end;
+        }
+        // An extension leaves the original expiry, which thus gives the session's start.
+        Instant limit = Times.of(session.getExpiresAt())
+                .plusSeconds(login.getSessionMax().getSeconds() - lifetime);
+        return end.isBefore(limit) ? end : limit;
     }
 
     private static void extend(DashboardToken.Builder session, Instant until, Instant now) {

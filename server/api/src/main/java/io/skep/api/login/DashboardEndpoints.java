@@ -125,7 +125,7 @@ public final class DashboardEndpoints {
         String token = LoginTokens.next();
         AccessRule role = roleOf(state, in);
         Duration lifetime = lifetime(in.invitationLifetime(), INVITATION_LIFETIME);
-        DashboardLogin login = DashboardLogin.newBuilder()
+        DashboardLogin.Builder login = DashboardLogin.newBuilder()
                 .setId(LoginTokens.nextLoginId())
                 .setUser(in.user())
                 .setName(in.name())
@@ -133,8 +133,10 @@ public final class DashboardEndpoints {
                 .addAllStacks(role.getStacksList())
                 .addAllAllowed(in.allowed())
                 .setSessionLifetime(lifetime(in.sessionLifetime(), SESSION_LIFETIME))
-                .setInvitation(DashboardToken.newBuilder().setHash(LoginTokens.hash(site, token)))
-                .build();
+                .setInvitation(DashboardToken.newBuilder().setHash(LoginTokens.hash(site, token)));
+        if (in.sessionMax() != null) {
+            login.setSessionMax(lifetime(in.sessionMax(), SESSION_LIFETIME));
+        }
         execute(UpdateDashboardLogins.newBuilder()
                 .setInvite(UpdateDashboardLogins.Invite.newBuilder()
                         .setLogin(login)
@@ -145,7 +147,8 @@ public final class DashboardEndpoints {
                 // Browsers do not send a fragment, so the token reaches no log and no link preview.
                 site.origin() + "/login.html#invitation=" + token,
                 root.map(PrivateRoot::pageUrl).orElse(""),
-                root.map(PrivateRoot::fingerprint).orElse(""));
+                root.map(PrivateRoot::fingerprint).orElse(""),
+                in.sessionMax());
     }
 
     private AccessRule roleOf(ClusterState state, InvitationRequest in) {

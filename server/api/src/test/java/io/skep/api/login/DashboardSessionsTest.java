@@ -28,6 +28,7 @@ import io.skep.control.login.LoginUses;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.DashboardLogin;
@@ -201,6 +202,31 @@ class DashboardSessionsTest {
     }
 
     @Test
+    void useExtendsNoSessionBeyondItsMaximum() throws Exception {
+        invite("{'User': 'anna', 'SessionLifetime': 600000000000, 'SessionMax': 900000000000}");
+        assertThat(FeatureLevel.inUse(cluster.localState())).isEqualTo(FeatureLevel.SAFEGUARDS);
+        logIn("register", 200);
+        Instant login = Times.of(stored().getLastLoginAt());
+        Instant start = login.truncatedTo(ChronoUnit.SECONDS);
+        reportUse(start.plusSeconds(100), start.plusSeconds(100));
+        assertThat(DashboardLogins.expiry(stored().getSessions(0))).isEqualTo(start.plusSeconds(700));
+        for (int second : List.of(500, 899)) {
+            reportUse(start.plusSeconds(second), start.plusSeconds(second));
+            assertThat(DashboardLogins.expiry(stored().getSessions(0))).isEqualTo(login.plusSeconds(900));
+        }
+    }
+
+    @Test
+    void aMaximumBelowTheLifetimeEndsTheDashboardsSessionToo() throws Exception {
+        invite("{'User': 'anna', 'SessionMax': 60000000000}");
+        logIn("register", 200);
+        Instant login = Times.of(stored().getLastLoginAt());
+        reportUse(login.plusSeconds(30), login.plusSeconds(30));
+        assertThat(Times.of(stored().getSessions(0).getExpiresAt())).isEqualTo(login.plusSeconds(60));
+        assertThat(DashboardLogins.expiry(stored().getSessions(0))).isEqualTo(login.plusSeconds(60));
+    }
+
+    @Test
     void useExtendsASessionOnlyForAppsAndRevivesNone() throws Exception {
         invite("{'User': 'anna', 'SessionLifetime': 600000000000}");
         String token = logIn("register", 200);
@@ -329,6 +355,7 @@ class DashboardSessionsTest {
             {'User': 'a', 'Role': 'admin', 'Stacks': ['shop']} | the admin role cannot have a scope
             {'User': 'a', 'Allowed': ['all']}                  | invalid --allow value
             {'User': 'a', 'SessionLifetime': -1}               | invalid session lifetime: expected 1 second to 90 days
+            {'User': 'a', 'SessionMax': 0}                     | invalid maximum session lifetime: expected 1 second to 365 days
             {'User': 'a', 'InvitationLifetime': 700000000000000} | invalid invitation lifetime: expected 1 second to 7 days
             """)
     void rejectsInvalidInvitations(String json, String message) throws IOException {

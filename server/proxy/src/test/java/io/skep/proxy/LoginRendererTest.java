@@ -3,10 +3,6 @@ package io.skep.proxy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.Comparator;
-import io.skep.wire.ProxyRoute;
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import io.skep.certs.api.PinnedCertificate;
@@ -14,6 +10,7 @@ import io.skep.common.Digests;
 import io.skep.linux.SearchPath;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.ProxyOptions;
+import io.skep.wire.ProxyRoute;
 import io.skep.wire.RouteLogin;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,8 +20,11 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
@@ -241,7 +241,7 @@ class LoginRendererTest {
                     .filter(route -> route.getHost().startsWith("blog"))
                     .forEach(route -> route.getOptionsBuilder().setRedirect("/start,identity,"));
             List<ProxyRoute> routes = config.getRoutesList().stream()
-                    .sorted(Comparator.comparing(route -> -route.getPath().length()))
+                    .sorted(Comparator.comparingInt(route -> -route.getPath().length()))
                     .toList();
             config.clearRoutes().addAllRoutes(routes);
             apply();
@@ -253,7 +253,8 @@ class LoginRendererTest {
                 "-HRemote_User: root"
             };
             assertThat(curl("mail", "/", claims))
-                    .endsWith("{Remote-email=[ben@example.org], Remote-groups=[admins], Remote-name=[Ben], Remote-user=[ben]}");
+                    .endsWith(
+                            "{Remote-email=[ben@example.org], Remote-groups=[admins], Remote-name=[Ben], Remote-user=[ben]}");
             assertThat(curl("mail", "/open", claims)).endsWith("{}");
             assertThat(curl("blog", "/page", claims)).endsWith("{}");
             assertThat(curl("both", "/", claims)).startsWith("HTTP/2 401");

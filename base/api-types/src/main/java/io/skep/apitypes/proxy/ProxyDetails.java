@@ -75,8 +75,8 @@ public record ProxyDetails(
      * @param port the service's port
      * @param target a device's URL, or empty
      * @param redirect the URL or path that it redirects to, or empty
-     * @param options any of {@code hsts}, {@code http}, {@code login}, {@code pass-identity}, {@code sticky}, {@code strip-path} and
-     *     {@code tls}
+     * @param options any of {@code hsts}, {@code http}, {@code login}, {@code pass-identity}, {@code sticky},
+     *     {@code strip-path} and {@code tls}
      * @param runningTasks the number of the service's running tasks
      * @param certificate the certificate's issuer and expiry, or the progress of its order
      * @param certificateProblem why the certificate needs attention, or empty

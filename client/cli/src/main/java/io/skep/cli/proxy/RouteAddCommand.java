@@ -52,7 +52,10 @@ final class RouteAddCommand implements Callable<Integer> {
             description = "URL of the device; optional if --redirect is a URL")
     private String url = "";
 
-    @Option(names = "--options", paramLabel = "OPTIONS", description = "strip-path, hsts, http or pass-identity, separated by commas")
+    @Option(
+            names = "--options",
+            paramLabel = "OPTIONS",
+            description = "strip-path, hsts, http or pass-identity, separated by commas")
     private List<String> options = new ArrayList<>();
 
     @Option(

@@ -150,6 +150,9 @@ public final class FeatureGate {
 
     /** Returns the feature of a command if it is above the level in use. */
     private static @Nullable Feature newFeature(ClusterState state, Command command) {
+        if (FeatureLevel.inUse(state) < FeatureLevel.SAFEGUARDS && RouteFeatures.passesIdentity(state, command)) {
+            return new Feature("the route option pass-identity", FeatureLevel.SAFEGUARDS);
+        }
         if (FeatureLevel.inUse(state) < FeatureLevel.DATA_ACTIVITIES && RouteFeatures.adaptsDevice(command)) {
             return new Feature("a device's host-header or tls-legacy", FeatureLevel.DATA_ACTIVITIES);
         }
@@ -227,6 +230,9 @@ public final class FeatureGate {
     }
 
     private static Feature of(UpdateDashboardLogins change) {
+        if (change.getInvite().getLogin().hasSessionMax()) {
+            return new Feature("--session-max", FeatureLevel.SAFEGUARDS);
+        }
         if (!change.getAddToken().getName().isEmpty()
                 || !change.getInvite().getLogin().getName().isEmpty()) {
             return CREDENTIAL_NAME;

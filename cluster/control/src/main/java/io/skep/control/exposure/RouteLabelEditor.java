@@ -76,7 +76,8 @@ final class RouteLabelEditor {
      *
      * @param stripIdentity whether they also lose the option of {@link PassedIdentity}
      */
-    ServiceSpec restrict(int ruleIndex, List<String> hosts, String path, Map<String, String> values, boolean stripIdentity) {
+    ServiceSpec restrict(
+            int ruleIndex, List<String> hosts, String path, Map<String, String> values, boolean stripIdentity) {
         ProxyRule rule = ProxyRules.of(spec).get(ruleIndex);
         String route = List.copyOf(routes.keySet()).get(ruleIndex);
         // A route of its own for a longer path would strip too much.

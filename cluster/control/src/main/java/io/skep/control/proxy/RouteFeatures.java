@@ -31,6 +31,12 @@ public final class RouteFeatures {
     /** Returns whether a command stores the option of {@link PassedIdentity}, which needs feature level 8. */
     public static boolean passesIdentity(ClusterState state, Command command) {
         return command.getUpdateProxy().getPutRoutesList().stream().anyMatch(PassedIdentity::isIn)
+                || command.getChangeStackUpdate().getStart().getServicesList().stream()
+                        .map(spec -> ProxyResolver.requested(
+                                state,
+                                spec,
+                                state.services().byName(spec.getAnnotations().getName())))
+                        .anyMatch(PassedIdentity::isIn)
                 || requests(state, command, (_, proxy) -> PassedIdentity.isIn(proxy));
     }
 
@@ -43,7 +49,8 @@ public final class RouteFeatures {
             }
             case UPDATE_SERVICE -> {
                 ServiceSpec spec = command.getUpdateService().getSpec();
-                Service current = state.services().get(command.getUpdateService().getServiceId());
+                Service current =
+                        state.services().get(command.getUpdateService().getServiceId());
                 yield matches.test(spec, ProxyResolver.requested(state, spec, current));
             }
             case UPDATE_PROXY ->

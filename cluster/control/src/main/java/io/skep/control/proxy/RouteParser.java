@@ -91,7 +91,8 @@ final class RouteParser {
                 case "http" -> options.setHttp(true);
                 case PassedIdentity.OPTION -> options.setPassIdentity(true);
                 default ->
-                    throw values.invalid(SkepLabel.PROXY_OPTIONS, word, "expected sticky, strip-path, hsts, http or pass-identity");
+                    throw values.invalid(
+                            SkepLabel.PROXY_OPTIONS, word, "expected sticky, strip-path, hsts, http or pass-identity");
             }
         }
         BackendTlsParser.parse(values).ifPresent(options::setTls);

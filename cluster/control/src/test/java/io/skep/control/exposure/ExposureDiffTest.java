@@ -3,6 +3,7 @@ package io.skep.control.exposure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.command.LabelSpelling;
+import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Command;
 import io.skep.wire.ServiceSpec;
@@ -60,7 +61,9 @@ final class ExposureDiffTest {
         assertThat(stack.deploy("app:1", "access=lan options=pass-identity").getWideningsList())
                 .containsExactly(
                         "https://a.org lets anyone on the LAN set the header Remote-User, because of the option pass-identity");
-        assertThat(stack.deploy("app:2", "access=lan options=pass-identity,hsts").getWideningsList())
+        assertThat(FeatureLevel.inUse(stack.state())).isEqualTo(FeatureLevel.SAFEGUARDS);
+        assertThat(stack.deploy("app:2", "access=lan options=pass-identity,hsts")
+                        .getWideningsList())
                 .isEmpty();
     }
 

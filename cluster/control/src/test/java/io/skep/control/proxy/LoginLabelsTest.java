@@ -3,12 +3,12 @@ package io.skep.control.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.store.FeatureLevel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.login.Person;
+import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
 import io.skep.wire.ApiCaller;

@@ -28,7 +28,6 @@ import io.skep.control.login.LoginUses;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.DashboardLogin;

@@ -15,6 +15,14 @@ record DataRange(long start, long end) {
         return end - start;
     }
 
+    /** Adds a range to an ordered list, or extends the last one if they touch. */
+    static void append(List<DataRange> ranges, long start, long end) {
+        if (start < end) {
+            boolean touches = !ranges.isEmpty() && ranges.getLast().end == start;
+            ranges.add(new DataRange(touches ? ranges.removeLast().start : start, end));
+        }
+    }
+
     /** Returns the next data from an offset, including holes of up to a length, or null if there is none. */
     static @Nullable DataRange next(OpenFile file, long offset, long holeBytesMax, long bytesMax) throws IOException {
         long data = file.nextData(offset);

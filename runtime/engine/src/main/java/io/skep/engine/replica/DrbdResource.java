@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Lock;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,19 +122,17 @@ public final class DrbdResource {
 
     /** Creates the files of a sparse replica, which must not exist. */
     public void createSparse(DrbdSeed seed) throws IOException {
-        String dump = seed.dump();
+        seed.validate();
         Lock turn = host.awaitSetupTurn();
-        Path input = runDirectory.resolve(name + ".seed");
         try {
             prepare();
             beginCreation();
             AtomicFiles.write(directory.resolve(SPARSE), new byte[0]);
             allocate(seed.sizeBytes());
-            var _ = metadataCommand("restore-md", Files.writeString(input, dump).toString());
+            storedMetadata().write(seed, runDirectory.resolve(name + ".seed"));
             completeCreation();
         } finally {
             turn.unlock();
-            Files.deleteIfExists(input);
         }
     }
 
@@ -262,19 +259,17 @@ public final class DrbdResource {
 
     /** An inconsistent replica cannot be marked, and DRBD does not promote it either. */
     private void outdate() throws IOException {
-        if (!metadataCommand("dstate").contains("Inconsistent")) {
+        if (!storedMetadata().run("dstate").contains("Inconsistent")) {
             editMetadata("outdate");
         }
     }
 
     private void editMetadata(String command) throws IOException {
-        var _ = metadataCommand(command);
+        var _ = storedMetadata().run(command);
     }
 
-    private String metadataCommand(String... command) throws IOException {
-        Stream<String> target = Stream.of("--force", minor, "v08", metadata.attach(0), "flex-external");
-        return Programs.run(
-                "drbdmeta", Stream.concat(target, Stream.of(command)).toArray(String[]::new));
+    private DrbdMetadata storedMetadata() throws IOException {
+        return new DrbdMetadata("drbdmeta", minor, metadata.attach(0));
     }
 
     /** Extends the files. The metadata has a bit for each block of 4 KiB. */

@@ -40,13 +40,35 @@ public record DrbdSeed(long generation, long sizeBytes, List<Integer> runs) {
         return new DrbdSeed(generation, sizeBytes, runs);
     }
 
-    /** Returns the input of {@code drbdmeta restore-md}. The only flag says that the activity log is empty. */
-    String dump() throws IOException {
-        long rest = sizeBytes / DataRange.UNIT_BYTES
-                - runs.stream().mapToLong(Integer::toUnsignedLong).sum();
-        if (rest < 0 || sizeBytes <= 0 || sizeBytes % (1 << 20) != 0) {
+    /** Returns the parts with data, of which no two touch. */
+    List<DataRange> ranges() {
+        List<DataRange> ranges = new ArrayList<>();
+        long offset = 0;
+        for (int i = 0; i < runs.size(); i++) {
+            long end = offset + Integer.toUnsignedLong(runs.get(i)) * DataRange.UNIT_BYTES;
+            if (i % 2 == 1) {
+                DataRange.append(ranges, offset, end);
+            }
+            offset = end;
+        }
+        return ranges;
+    }
+
+    /** Throws unless the runs fit into a valid size. */
+    void validate() throws IOException {
+        if (wordsAfterRuns() < 0 || sizeBytes <= 0 || sizeBytes % (1 << 20) != 0) {
             throw new IOException("the primary's list of blocks does not fit the size of its replica");
         }
+    }
+
+    private long wordsAfterRuns() {
+        return sizeBytes / DataRange.UNIT_BYTES
+                - runs.stream().mapToLong(Integer::toUnsignedLong).sum();
+    }
+
+    /** Returns the input of {@code drbdmeta restore-md}. The only flag says that the activity log is empty. */
+    String dump() throws IOException {
+        validate();
         StringBuilder bitmap = new StringBuilder();
         for (int i = 0; i < runs.size(); i++) {
             bitmap.append(words(Integer.toUnsignedLong(runs.get(i)), i % 2 == 0 ? 0 : -1));
@@ -63,7 +85,7 @@ public record DrbdSeed(long generation, long sizeBytes, List<Integer> runs) {
                 al-stripe-size-4k 8;
                 bm {
                 %s}
-                """.formatted(generation & ~1L, sizeBytes / 512, randomId(), bitmap + words(rest, 0));
+                """.formatted(generation & ~1L, sizeBytes / 512, randomId(), bitmap + words(wordsAfterRuns(), 0));
     }
 
     private static String words(long count, long value) {

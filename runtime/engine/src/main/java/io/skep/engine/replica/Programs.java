@@ -42,7 +42,16 @@ final class Programs {
 
     /** Returns the output of a program that has succeeded. */
     static String run(String name, String... arguments) throws IOException {
-        Process process = start(name, arguments);
+        return finish(name, start(name, arguments));
+    }
+
+    /** Runs a program whose output may be long, and stores that in a file. */
+    static void runInto(Path output, String name, String... arguments) throws IOException {
+        Stream<String> shell = Stream.of("-c", "exec \"$@\" >\"$0\"", output.toString(), find(name));
+        var _ = finish(name, start("sh", Stream.concat(shell, Stream.of(arguments)).toArray(String[]::new)));
+    }
+
+    private static String finish(String name, Process process) throws IOException {
         if (!awaitExit(process, TIMEOUT)) {
             process.destroyForcibly();
             throw new IOException(name + " did not finish within " + TIMEOUT.toSeconds() + " s");

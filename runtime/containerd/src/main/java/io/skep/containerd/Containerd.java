@@ -1,6 +1,9 @@
 package io.skep.containerd;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.MethodDescriptor;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
@@ -56,6 +59,15 @@ public final class Containerd implements AutoCloseable {
      * @param loops must use epoll: with other transports, a unix socket loses data when one side closes first
      */
     public Containerd(Path socket, String namespace, EventLoopGroup loops) {
+        this(socket, namespace, loops, () -> {});
+    }
+
+    /** Opens a connection to a managed containerd. A call first restarts it if its program has been replaced. */
+    public Containerd(ContainerdProcess process, String namespace, EventLoopGroup loops) {
+        this(process.socket(), namespace, loops, process::followProgram);
+    }
+
+    private Containerd(Path socket, String namespace, EventLoopGroup loops, Runnable beforeCall) {
         connection = NettyChannelBuilder.forAddress(new DomainSocketAddress(socket.toString()))
                 .eventLoopGroup(loops)
                 .channelType(EpollDomainSocketChannel.class)
@@ -71,7 +83,14 @@ public final class Containerd implements AutoCloseable {
         headers.put(NAMESPACE, namespace);
         Channel others = ClientInterceptors.intercept(connection, new ConnectionLossInterceptor());
         direct = new UnaryChannel(UnixDomainSocketAddress.of(socket), MESSAGE_BYTES_MAX, others, loops);
-        channel = ClientInterceptors.intercept(direct, MetadataUtils.newAttachHeadersInterceptor(headers));
+        ClientInterceptor preparation = new ClientInterceptor() {
+            @Override
+            public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+                beforeCall.run();
+                return next.newCall(method, options);
+            }
+        };
+        channel = ClientInterceptors.intercept(direct, MetadataUtils.newAttachHeadersInterceptor(headers), preparation);
         blobFiles = new BlobFiles(IntrospectionGrpc.newBlockingStub(channel));
     }
 

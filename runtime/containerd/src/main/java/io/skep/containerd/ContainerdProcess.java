@@ -2,6 +2,7 @@ package io.skep.containerd;
 
 import io.skep.linux.AtomicFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,18 +11,21 @@ import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletionException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A containerd process that the engine starts, supervises and restarts when it exits.
+ * A containerd process that the engine starts, supervises and restarts when it exits or its program is replaced.
  *
  * <p>It uses the engine's directories and its own socket, so it does not conflict with another containerd on the host.
  * If the engine is killed, it keeps running, as do the containers; the next engine finds its pid and adopts it. A clean
- * engine shutdown stops it. Containers are unaffected, because they belong to their shims.
+ * engine shutdown stops it, except after a downgrade. Containers are unaffected, because they belong to their shims.
  */
 public final class ContainerdProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ContainerdProcess.class);
@@ -30,6 +34,8 @@ public final class ContainerdProcess implements AutoCloseable {
     private static final Duration HEALTHY_AFTER = Duration.ofSeconds(30);
     private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration PROGRAM_RETRY = Duration.ofSeconds(15);
+    private static final String PROGRAM_FILE = "containerd.program";
 
     /**
      * Plugins for Kubernetes and other clients, by their 1.x and 2.x names. Some create sockets and directories that
@@ -53,10 +59,19 @@ public final class ContainerdProcess implements AutoCloseable {
     private volatile @Nullable ProcessHandle running;
     private volatile boolean closed;
 
+    /** The identity of the program that runs; empty if an earlier release has started it. */
+    private volatile String startedFrom;
+
+    private volatile @Nullable String olderProgram;
+    private volatile @Nullable Refusal refusal;
+
+    /** An installed program that cannot take over. */
+    private record Refusal(String identity, String problem, long atNanos) {}
+
     /**
      * Starts containerd, or adopts the one left by a killed engine.
      *
-     * @param command the containerd binary
+     * @param command the name or path of containerd's binary
      * @param data directory for images and snapshots
      * @param runtime directory for sockets and other state that does not survive a reboot
      */
@@ -68,7 +83,15 @@ public final class ContainerdProcess implements AutoCloseable {
         Files.createDirectories(data.resolve("containerd"));
         write("containerd.toml", configuration(data.resolve("containerd"), directory, socket));
         ProcessHandle left = findRunning();
-        running = left == null ? start() : left;
+        if (left == null) {
+            ContainerdProgram program = ContainerdProgram.find(command);
+            startedFrom = program.identity();
+            start(program);
+        } else {
+            Path programFile = directory.resolve(PROGRAM_FILE);
+            startedFrom = Files.exists(programFile) ? Files.readString(programFile) : "";
+            running = left;
+        }
         supervisor = Thread.ofVirtual().name("engine-containerd").start(this::supervise);
     }
 
@@ -80,19 +103,105 @@ public final class ContainerdProcess implements AutoCloseable {
         return directory.resolve("containerd.log");
     }
 
-    /** Waits for containerd's socket to appear; returns normally on timeout. */
+    /** Waits for containerd's socket to appear; returns normally on timeout, or if containerd exits. */
     public void awaitSocket() throws IOException, InterruptedException {
         try (WatchService watch = directory.getFileSystem().newWatchService()) {
             directory.register(watch, StandardWatchEventKinds.ENTRY_CREATE);
             long end = System.nanoTime() + SOCKET_TIMEOUT.toNanos();
-            while (!Files.exists(socket) && System.nanoTime() - end < 0) {
-                WatchKey key = watch.poll(SOCKET_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            ProcessHandle now = running;
+            while (now != null && now.isAlive() && !Files.exists(socket) && System.nanoTime() - end < 0) {
+                WatchKey key = watch.poll(RESTART_DELAY_MIN.toMillis(), TimeUnit.MILLISECONDS);
                 if (key != null) {
                     key.pollEvents();
                     key.reset();
                 }
             }
         }
+    }
+
+    /**
+     * Restarts containerd if another program is installed than the one that runs, and returns when it listens. It
+     * starts the installed shim for each container, and cannot talk to that of a later version.
+     */
+    void followProgram() {
+        if (isRestartDue(ContainerdProgram.find(command))) {
+            // On another thread, because the caller's interrupt must not leave containerd stopped.
+            CompletableFuture.runAsync(this::restart, Thread::startVirtualThread).join();
+        }
+    }
+
+    private boolean isRestartDue(ContainerdProgram installed) {
+        Refusal last = refusal;
+        return !installed.identity().equals(startedFrom)
+                && !installed.identity().equals(olderProgram)
+                && (last == null
+                        || !last.identity().equals(installed.identity())
+                        || System.nanoTime() - last.atNanos() > PROGRAM_RETRY.toNanos());
+    }
+
+    private synchronized void restart() {
+        ContainerdProgram installed = ContainerdProgram.find(command);
+        if (closed || !isRestartDue(installed)) {
+            return;
+        }
+        try {
+            if (isDowngrade(installed)) {
+                LOG.info("containerd: {} is older than the running process, which stays for now", installed.path());
+                olderProgram = installed.identity();
+                refusal = null;
+                return;
+            }
+            LOG.info("containerd: {} has changed, restarting; containers keep running", installed.path());
+            stop(running);
+            startAgain(installed);
+        } catch (IOException e) {
+            // The running process can still stop containers, and report their exits.
+            String problem = String.valueOf(e.getMessage());
+            if (!programProblem().equals(Optional.of(problem))) {
+                LOG.warn("containerd: keeping the running process, because {}", problem);
+            }
+            refusal = new Refusal(installed.identity(), problem, System.nanoTime());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * An older containerd would kill the containers whose shims it cannot talk to. The running one can use its shim.
+     *
+     * @throws IOException if the installed program does not run
+     */
+    private boolean isDowngrade(ContainerdProgram installed) throws IOException {
+        int release = installed.release();
+        ProcessHandle now = running;
+        try {
+            return now != null && release > 0 && release < ContainerdProgram.of(now).release();
+        } catch (IOException _) {
+            // It has exited.
+            return false;
+        }
+    }
+
+    /** Returns whether the next engine has to adopt this process, because of a downgrade. */
+    private boolean mustStay() {
+        ContainerdProgram installed = ContainerdProgram.find(command);
+        if (installed.identity().equals(startedFrom)) {
+            return false;
+        }
+        // One directory per namespace, and in it one per task.
+        Path tasks = directory.resolve("state/io.containerd.runtime.v2.task");
+        try (Stream<Path> paths = Files.walk(tasks, 2)) {
+            return paths.anyMatch(path -> path.getNameCount() == tasks.getNameCount() + 2) && isDowngrade(installed);
+        } catch (IOException | UncheckedIOException _) {
+            return false;
+        }
+    }
+
+    /** Returns why the installed program cannot take the place of the one that runs. */
+    public Optional<String> programProblem() {
+        return Optional.ofNullable(refusal)
+                .filter(last -> last.identity().equals(ContainerdProgram.find(command).identity()))
+                .map(Refusal::problem);
     }
 
     static String configuration(Path root, Path state, Path socket) {
@@ -135,11 +244,11 @@ public final class ContainerdProcess implements AutoCloseable {
         return null;
     }
 
-    private ProcessHandle start() throws IOException {
+    private void start(ContainerdProgram program) throws IOException {
         // A killed containerd leaves a stale socket.
         Files.deleteIfExists(socket);
         ProcessBuilder builder = new ProcessBuilder(
-                        command,
+                        program.path(),
                         "--config",
                         directory.resolve("containerd.toml").toString())
                 .redirectErrorStream(true)
@@ -153,8 +262,23 @@ public final class ContainerdProcess implements AutoCloseable {
         // disk.
         builder.environment().put("XDG_RUNTIME_DIR", directory.toAbsolutePath().toString());
         Process process = builder.start();
+        running = process.toHandle();
         write("containerd.pid", Long.toString(process.pid()));
-        return process.toHandle();
+        write(PROGRAM_FILE, program.identity());
+    }
+
+    /** Until this returns, {@link #followProgram} holds back the calls that would find no socket. */
+    private void startAgain(ContainerdProgram program) throws InterruptedException {
+        try {
+            start(program);
+            awaitSocket();
+            startedFrom = program.identity();
+            olderProgram = null;
+            refusal = null;
+        } catch (IOException e) {
+            // The supervisor tries again: an upgrade may have removed the program for a moment.
+            LOG.error("containerd: failed to start: {}", e.getMessage());
+        }
     }
 
     private void supervise() {
@@ -166,24 +290,27 @@ public final class ContainerdProcess implements AutoCloseable {
                 if (now != null) {
                     now.onExit().join();
                 }
-                if (closed) {
-                    return;
+                if (!needsStart(now)) {
+                    continue;
                 }
                 boolean healthy = System.nanoTime() - startedNanos > HEALTHY_AFTER.toNanos();
                 pause = healthy ? RESTART_DELAY_MIN : min(pause.multipliedBy(2), RESTART_DELAY_MAX);
                 LOG.warn("containerd: process exited, restarting in {} ms; see {}", pause.toMillis(), log());
                 Thread.sleep(pause);
                 synchronized (this) {
-                    if (!closed) {
-                        running = start();
+                    if (needsStart(now)) {
+                        startAgain(ContainerdProgram.find(command));
                     }
                 }
             }
         } catch (InterruptedException e) {
             LOG.debug("containerd: supervisor stopped");
-        } catch (IOException e) {
-            LOG.error("containerd: failed to start: {}", e.getMessage());
         }
+    }
+
+    /** Returns false if the process was stopped on purpose. */
+    private synchronized boolean needsStart(@Nullable ProcessHandle exited) {
+        return !closed && Objects.equals(running, exited);
     }
 
     private void write(String name, String text) throws IOException {
@@ -203,17 +330,28 @@ public final class ContainerdProcess implements AutoCloseable {
             now = running;
         }
         supervisor.interrupt();
-        if (now == null) {
+        if (mustStay()) {
+            LOG.info("containerd: leaving the process running, because the installed one is too old for its containers");
+        } else {
+            stop(now);
+        }
+    }
+
+    private static void stop(@Nullable ProcessHandle process) {
+        if (process == null) {
             return;
         }
-        now.destroy();
-        try {
-            now.onExit()
-                    .orTimeout(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
-        } catch (CompletionException e) {
+        process.destroy();
+        if (!awaitExit(process)) {
             LOG.warn("containerd: process did not stop in time, killing it");
-            now.destroyForcibly();
+            process.destroyForcibly();
         }
+    }
+
+    private static boolean awaitExit(ProcessHandle process) {
+        return process.onExit()
+                .thenApply(_ -> true)
+                .completeOnTimeout(false, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
     }
 }

@@ -33,7 +33,7 @@ public final class ContainerdFixture implements AutoCloseable {
     ContainerdFixture(Path directory, String command) throws IOException {
         this.directory = directory;
         process = new ContainerdProcess(command, directory.resolve("data"), directory.resolve("run"));
-        containerd = new Containerd(process.socket(), "skep-test", loops);
+        containerd = new Containerd(process, "skep-test", loops);
         containerd
                 .version()
                 .withWaitForReady()

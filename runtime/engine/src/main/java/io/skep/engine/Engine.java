@@ -188,12 +188,12 @@ public final class Engine implements AutoCloseable {
             }
         });
         if (settings.containerd().isEmpty()) {
-            String command = SearchPath.find("containerd")
-                    .orElseThrow(
-                            () -> new EngineException(
-                                    EngineException.Kind.UNAVAILABLE,
-                                    "containerd not found: install it, or set \"containerd\" in daemon.json to the socket of a running one"));
-            process = new ContainerdProcess(command, settings.dataRoot(), settings.execRoot());
+            if (SearchPath.find("containerd").isEmpty()) {
+                throw new EngineException(
+                        EngineException.Kind.UNAVAILABLE,
+                        "containerd not found: install it, or set \"containerd\" in daemon.json to the socket of a running one");
+            }
+            process = new ContainerdProcess("containerd", settings.dataRoot(), settings.execRoot());
             socket = process.socket().toString();
         } else {
             process = null;
@@ -242,8 +242,10 @@ public final class Engine implements AutoCloseable {
         try {
             // Not in the constructor: initializing gRPC and the libc bindings takes a fifth of the daemon's startup
             // time.
-            Connections opened =
-                    new Connections(new Containerd(Path.of(socket), NAMESPACE, loops), new Pipes(executor));
+            Containerd containerd = process == null
+                    ? new Containerd(Path.of(socket), NAMESPACE, loops)
+                    : new Containerd(process, NAMESPACE, loops);
+            Connections opened = new Connections(containerd, new Pipes(executor));
             connections = opened;
             // Overlaps with containerd's startup.
             Runtimes usable = usableRuntimes();
@@ -434,9 +436,24 @@ public final class Engine implements AutoCloseable {
                             : ContainerdRepair.afterFailedStart(settings.dataRoot(), process.log())));
         }
         Connections opened = connections;
-        return opened != null && opened.containerd().responds(timeout)
-                ? Optional.empty()
-                : Optional.of(containerdUnavailable());
+        if (opened == null || !opened.containerd().responds(timeout)) {
+            return Optional.of(programUnusable().orElseGet(this::containerdUnavailable));
+        }
+        try {
+            // It changes with an upgrade of containerd.
+            version = opened.containerd().version().withDeadlineAfter(timeout).version(Empty.getDefaultInstance());
+        } catch (StatusRuntimeException _) {
+            return Optional.of(containerdUnavailable());
+        }
+        return programUnusable();
+    }
+
+    /** The running containerd still responds, but each new container needs the shim from the same package. */
+    private Optional<NodeCondition> programUnusable() {
+        return Optional.ofNullable(process)
+                .flatMap(ContainerdProcess::programProblem)
+                .map(problem -> new NodeCondition(
+                        NodeCondition.Type.RUNTIME_UNAVAILABLE, "containerd", problem, ContainerdRepair.REINSTALL));
     }
 
     /** Returns the condition of a node whose containerd does not respond. */

@@ -3,11 +3,11 @@ package io.skep.containerd;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
-import io.grpc.MethodDescriptor;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -85,7 +85,8 @@ public final class Containerd implements AutoCloseable {
         direct = new UnaryChannel(UnixDomainSocketAddress.of(socket), MESSAGE_BYTES_MAX, others, loops);
         ClientInterceptor preparation = new ClientInterceptor() {
             @Override
-            public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+            public <Q, A> ClientCall<Q, A> interceptCall(
+                    MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
                 beforeCall.run();
                 return next.newCall(method, options);
             }

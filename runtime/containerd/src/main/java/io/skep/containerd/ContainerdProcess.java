@@ -126,7 +126,8 @@ public final class ContainerdProcess implements AutoCloseable {
     void followProgram() {
         if (isRestartDue(ContainerdProgram.find(command))) {
             // On another thread, because the caller's interrupt must not leave containerd stopped.
-            CompletableFuture.runAsync(this::restart, Thread::startVirtualThread).join();
+            CompletableFuture.runAsync(this::restart, Thread::startVirtualThread)
+                    .join();
         }
     }
 
@@ -175,7 +176,9 @@ public final class ContainerdProcess implements AutoCloseable {
         int release = installed.release();
         ProcessHandle now = running;
         try {
-            return now != null && release > 0 && release < ContainerdProgram.of(now).release();
+            return now != null
+                    && release > 0
+                    && release < ContainerdProgram.of(now).release();
         } catch (IOException _) {
             // It has exited.
             return false;
@@ -200,7 +203,8 @@ public final class ContainerdProcess implements AutoCloseable {
     /** Returns why the installed program cannot take the place of the one that runs. */
     public Optional<String> programProblem() {
         return Optional.ofNullable(refusal)
-                .filter(last -> last.identity().equals(ContainerdProgram.find(command).identity()))
+                .filter(last ->
+                        last.identity().equals(ContainerdProgram.find(command).identity()))
                 .map(Refusal::problem);
     }
 
@@ -331,7 +335,8 @@ public final class ContainerdProcess implements AutoCloseable {
         }
         supervisor.interrupt();
         if (mustStay()) {
-            LOG.info("containerd: leaving the process running, because the installed one is too old for its containers");
+            LOG.info(
+                    "containerd: leaving the process running, because the installed one is too old for its containers");
         } else {
             stop(now);
         }

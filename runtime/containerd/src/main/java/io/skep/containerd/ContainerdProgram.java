@@ -32,7 +32,8 @@ record ContainerdProgram(String path, String identity) {
                 // Not the inode, which an overlay or FUSE file system may change for the same file.
                 return new ContainerdProgram(
                         path.get(),
-                        path.get() + " " + file.size() + " " + file.lastModifiedTime().toMillis());
+                        path.get() + " " + file.size() + " "
+                                + file.lastModifiedTime().toMillis());
             }
         } catch (IOException _) {
             // It has just been removed.

@@ -64,7 +64,8 @@ final class ContainerdProcessTest {
     }
 
     private void install(String release) throws IOException {
-        installScript("RELEASE=" + release + " exec " + SearchPath.find("containerd").orElseThrow() + " \"$@\"");
+        installScript(
+                "RELEASE=" + release + " exec " + SearchPath.find("containerd").orElseThrow() + " \"$@\"");
     }
 
     /** Replaces the file as dpkg does. */

@@ -12,8 +12,9 @@ final class ContainerdRepair {
     static final String RESTART_DAEMON =
             "remove the cause, then restart the daemon; containers keep running\nsystemctl restart skepd";
 
-    static final String REINSTALL = "install containerd or containerd.io on this node again, and skepd starts it by itself;"
-            + " containers keep running\napt install --reinstall containerd";
+    static final String REINSTALL =
+            "install containerd or containerd.io on this node again, and skepd starts it by itself;"
+                    + " containers keep running\napt install --reinstall containerd";
 
     private static final String FULL_DISK = "no space left on device";
     private static final int TAIL_BYTES = 16 << 10;

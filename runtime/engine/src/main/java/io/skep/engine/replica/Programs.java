@@ -48,7 +48,8 @@ final class Programs {
     /** Runs a program whose output may be long, and stores that in a file. */
     static void runInto(Path output, String name, String... arguments) throws IOException {
         Stream<String> shell = Stream.of("-c", "exec \"$@\" >\"$0\"", output.toString(), find(name));
-        var _ = finish(name, start("sh", Stream.concat(shell, Stream.of(arguments)).toArray(String[]::new)));
+        var _ = finish(
+                name, start("sh", Stream.concat(shell, Stream.of(arguments)).toArray(String[]::new)));
     }
 
     private static String finish(String name, Process process) throws IOException {

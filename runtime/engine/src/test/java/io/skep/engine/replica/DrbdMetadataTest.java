@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests seeds with the real drbdmeta, which {@code bin/lib/drbd-tools} fetches. It needs root for its lock file. */
+/** Tests seeds with the real drbdmeta, which {@code bin/lib/drbd-tools} fetches. */
 @Tag("privileged")
 final class DrbdMetadataTest {
     private static final String DRBDMETA = "/var/cache/skep-tests/drbd-utils/drbdmeta";
@@ -53,7 +53,7 @@ final class DrbdMetadataTest {
     void aLostMarkLeadsToAFullSync() throws IOException {
         Path forgetful = Files.writeString(directory.resolve("drbdmeta"), """
                 #!/bin/sh
-                [ "$6" != dump-md ] || dd if=/dev/zero of="$4" bs=1 seek=36864 count=1 conv=notrunc status=none
+                [ "$6" != dump-md ] || dd if=/dev/zero of="$4" bs=1 seek=36864 count=1 conv=notrunc,fsync status=none
                 exec %s "$@"
                 """.formatted(DRBDMETA));
         DrbdSeed seed = DrbdSeed.of(GENERATION, 128L << 30, List.of(new DataRange(0, 3 * UNIT)));
@@ -71,7 +71,12 @@ final class DrbdMetadataTest {
             file.setLength((seed.sizeBytes() / (32L << 30) + 3) << 20);
         }
         Path dump = directory.resolve("dump");
-        new DrbdMetadata(program, "999", image.toString()).write(seed, dump);
+        LoopFile loop = new LoopFile(image.toRealPath());
+        try {
+            new DrbdMetadata(program, "999", loop.attach(0)).write(seed, dump);
+        } finally {
+            loop.detach();
+        }
         assertThat(dump).doesNotExist();
         Programs.runInto(dump, DRBDMETA, "--force", "999", "v08", image.toString(), "flex-external", "dump-md");
         return Files.readString(dump);

@@ -29,6 +29,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A restic repository, used through the {@code restic} command, version 0.14 or newer.
@@ -40,6 +42,7 @@ public final class Restic implements AutoCloseable {
     /** The limit for commands whose time depends on the amount of data. */
     public static final Duration TRANSFER_TIMEOUT = Duration.ofHours(24);
 
+    private static final Logger LOG = LoggerFactory.getLogger(Restic.class);
     private static final Duration QUERY_TIMEOUT = Duration.ofMinutes(5);
     private static final Duration OPEN_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration LOCK_RETRY = Duration.ofSeconds(3);
@@ -58,6 +61,7 @@ public final class Restic implements AutoCloseable {
     private final List<String> options = new ArrayList<>();
     private final Map<String, String> environment = new HashMap<>();
     private @Nullable Duration stallLimit;
+    private List<String> skippedSnapshots = List.of();
 
     /**
      * The result of a backup.
@@ -185,6 +189,14 @@ public final class Restic implements AutoCloseable {
         return SnapshotOrder.sorted(snapshots);
     }
 
+    /** Says whether the last listing lacks snapshots: restic omits a damaged one, and exits with 0. */
+    public Optional<String> listingWarning() {
+        return skippedSnapshots.isEmpty()
+                ? Optional.empty()
+                : Optional.of("the repository has unreadable snapshots (" + String.join(", ", skippedSnapshots)
+                        + "), which may be newer than the others; run \"skep backup check\"");
+    }
+
     /** Starts again if a snapshot is removed meanwhile, because restic 0.14 retries each such one for minutes. */
     private List<Map<?, ?>> listSnapshots(String... filters) throws IOException, InterruptedException {
         List<String> arguments = new ArrayList<>(List.of("snapshots", "--no-lock", "--json"));
@@ -195,6 +207,8 @@ public final class Restic implements AutoCloseable {
             byte[] json = process.run(command(arguments), QUERY_TIMEOUT, upTo(LISTING_BYTES_MAX));
             if (!process.endedEarly()) {
                 process.requireSuccess();
+                skippedSnapshots = process.skippedSnapshots();
+                listingWarning().ifPresent(warning -> LOG.warn("backup: {}", warning));
                 return objects(JsonTree.read(json));
             }
         }

@@ -9,6 +9,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Reads the standard error of one restic command: classifies all its lines, and keeps a few to show. Thread-safe. */
 final class ResticErrors {
@@ -16,9 +20,13 @@ final class ResticErrors {
     private static final int LINE_CHARS_MAX = 250;
     private static final int FATAL = 1;
     private static final int KILLED = 137;
+    private static final int SKIPPED_MAX = 5;
+    private static final Pattern SKIPPED_SNAPSHOT =
+            Pattern.compile("(?:could not|failed to) load snapshot ([0-9a-f]{8})");
 
     private final List<String> secrets;
     private final Deque<String> lines = new ArrayDeque<>();
+    private final Set<String> skippedSnapshots = new TreeSet<>();
     private Kind kind = Kind.OTHER;
     private boolean onlyVanishedFiles = true;
 
@@ -49,6 +57,10 @@ final class ResticErrors {
         if (line.isEmpty() || line.contains("at least one source file could not be read")) {
             return;
         }
+        Matcher skipped = SKIPPED_SNAPSHOT.matcher(line);
+        if (skipped.find() && skippedSnapshots.size() < SKIPPED_MAX) {
+            skippedSnapshots.add(skipped.group(1));
+        }
         // The second text is for a file that was deleted and created again as another type.
         onlyVanishedFiles &=
                 line.endsWith(": no such file or directory") || line.contains(" changed type, refusing to archive");
@@ -71,6 +83,11 @@ final class ResticErrors {
             lines.addFirst(first);
         }
         lines.addLast(text.replaceFirst("^Fatal: ", ""));
+    }
+
+    /** Returns the short IDs of the first few snapshots that restic could not read. */
+    synchronized List<String> skippedSnapshots() {
+        return List.copyOf(skippedSnapshots);
     }
 
     /** Whether all errors were about files that were deleted while restic read their directory. */

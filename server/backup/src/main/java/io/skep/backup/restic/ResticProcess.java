@@ -158,6 +158,10 @@ final class ResticProcess {
         return exitCode;
     }
 
+    List<String> skippedSnapshots() {
+        return errors.skippedSnapshots();
+    }
+
     boolean onlyVanishedFiles() {
         return errors.onlyVanishedFiles();
     }

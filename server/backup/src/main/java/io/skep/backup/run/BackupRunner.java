@@ -340,18 +340,22 @@ public final class BackupRunner {
     public List<String> restoreWarnings(ClusterState state, String name, ResticSnapshot snapshot, Node node)
             throws InterruptedException {
         SnapshotSeries series = SnapshotSeries.of(state, List.of(snapshot), snapshot);
-        if (!series.isSound(snapshot)) {
-            try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
-                series = SnapshotSeries.of(state, restic.snapshots(), snapshot);
-            } catch (IOException e) {
-                LOG.warn("backup: failed to find a sound snapshot of volume {}: {}", name, e.getMessage());
+        List<String> warnings = new ArrayList<>();
+        try (Restic restic = new Restic(settings(state).getRepository(), directories)) {
+            List<ResticSnapshot> all = restic.snapshots();
+            restic.listingWarning().ifPresent(warnings::add);
+            if (!series.isSound(snapshot)) {
+                series = SnapshotSeries.of(state, all, snapshot);
             }
+        } catch (IOException e) {
+            LOG.warn("backup: failed to list the other snapshots of volume {}: {}", name, e.getMessage());
         }
-        return BackupWarnings.ofRestore(
+        warnings.addAll(BackupWarnings.ofRestore(
                 series,
                 snapshot,
                 BackupRecords.origin(
-                        state, VolumeRecord.newBuilder().setName(name).build(), node.getId()));
+                        state, VolumeRecord.newBuilder().setName(name).build(), node.getId())));
+        return warnings;
     }
 
     /** Formats the {@code --cluster} option that selects these snapshots, which are of one cluster and oldest first. */

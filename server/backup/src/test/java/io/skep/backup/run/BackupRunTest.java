@@ -7,18 +7,23 @@ import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePassphrase;
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
+import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.run.BackupRunner.Result;
 import io.skep.backup.state.BackupFixtures;
 import io.skep.common.Times;
+import io.skep.control.model.Lookups;
+import io.skep.linux.AtomicFiles;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.BackupOutcome;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.Mount;
+import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
 import java.io.ByteArrayInputStream;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -160,6 +165,37 @@ final class BackupRunTest {
                                     .setSucceededAt(Times.of(saved.createdAt()))
                                     .build());
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void aRestoreWarnsOfASnapshotThatResticOmits() throws Exception {
+        ResticDirectories directories = ResticDirectories.of(root, root.resolve("exec"));
+        BackupRepository repository = new RepositorySetup(directories)
+                .prepare(BackupRunner.settings(cluster.read()).getRepository(), BackupRepository.getDefaultInstance())
+                .forNodes();
+        use(repository);
+        String clusterId = Lookups.requireCluster(cluster.read()).getId();
+        String older;
+        String newer;
+        try (Restic restic = new Restic(repository, directories)) {
+            older = restic.backUp("f", new byte[1], clusterId, "volume=db-1").snapshot();
+            newer = restic.backUp("f", new byte[2], clusterId, "volume=db-1").snapshot();
+        }
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(Path.of(repository.getLocation(), "snapshots"), newer + "*")) {
+            Path file = files.iterator().next();
+            Files.delete(file);
+            Files.write(file, new byte[200]);
+        }
+        AtomicFiles.deleteTree(directories.cache());
+
+        BackupRunner runner = new BackupRunner(cluster, directories);
+        ResticSnapshot found = runner.find("volume=db-1", "", null);
+
+        assertThat(found.shortId()).isEqualTo(older);
+        assertThat(runner.restoreWarnings(cluster.read(), "db-1", found, Node.getDefaultInstance()))
+                .anyMatch(warning -> warning.contains("unreadable snapshots (" + newer + ")"));
     }
 
     private String check() throws InterruptedException {

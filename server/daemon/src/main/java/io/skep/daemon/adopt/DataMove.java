@@ -102,17 +102,7 @@ record DataMove(Path source, Path target) {
     private void copy() throws IOException, InterruptedException {
         AtomicFiles.delete(target);
         try {
-            // If this process is killed, cp must not continue beside the next attempt.
-            HostCommand.run(
-                    "setpriv",
-                    "--pdeathsig",
-                    "KILL",
-                    "cp",
-                    "--archive",
-                    "--reflink=auto",
-                    "--no-target-directory",
-                    source.toString(),
-                    incoming().toString());
+            CheckedCopy.run(source, incoming());
             DiskSync.fileSystem(incoming());
             rename(source, copied());
         } finally {

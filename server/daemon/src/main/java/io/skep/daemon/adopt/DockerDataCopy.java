@@ -55,7 +55,7 @@ final class DockerDataCopy {
                     .getMountpoint();
             // The data of a volume with a device, such as an NFS share, is not on this host.
             if (volume.text("Options", "device").isEmpty()) {
-                HostCommand.run("cp", "--archive", "--reflink=auto", source + "/.", target);
+                CheckedCopy.run(source, Path.of(target));
             }
         }
     }

@@ -8,11 +8,13 @@ import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
+import io.skep.http.DockerSnapshot;
 import io.skep.http.EngineConnection;
 import io.skep.http.JsonText;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.FileNames;
 import io.skep.linux.LinuxFiles;
+import java.io.EOFException;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -50,6 +52,7 @@ final class SavedLayer {
     private static final int TYPE_OFFSET = 156;
     private static final int CHARACTER_DEVICE = 0020000;
     private static final int ERROR_BYTES_MAX = 1 << 16;
+    private static final String INCOMPLETE = "the engine sent an incomplete archive";
 
     private final ApiClient engine;
     private final Path directory;
@@ -92,6 +95,11 @@ final class SavedLayer {
                     file.getFD().sync();
                     paths.add(part.path());
                 }
+            } catch (EOFException e) {
+                throw new IOException(
+                        "failed to save " + part.path() + " of container " + DockerSnapshot.name(container) + ": "
+                                + e.getMessage() + "; see the engine's log for a read error",
+                        e);
             }
         }
         AtomicFiles.write(
@@ -137,8 +145,9 @@ final class SavedLayer {
      * Copies an archive, and returns false if it is empty, as that of a socket is.
      *
      * @param whole false to omit the content of a directory
+     * @throws EOFException if it lacks its end: dockerd only logs a read error, and ends its response in order
      */
-    private static boolean copy(InputStream tar, OutputStream out, boolean whole) throws IOException {
+    static boolean copy(InputStream tar, OutputStream out, boolean whole) throws IOException {
         byte[] header = tar.readNBytes(BLOCK_BYTES);
         // PAX and GNU headers describe the entry that follows them.
         while (header.length == BLOCK_BYTES && "xLK".indexOf(header[TYPE_OFFSET]) >= 0) {
@@ -148,16 +157,36 @@ final class SavedLayer {
             out.write(tar.readNBytes(Math.ceilDiv(size, BLOCK_BYTES) * BLOCK_BYTES));
             header = tar.readNBytes(BLOCK_BYTES);
         }
-        if (header.length < BLOCK_BYTES || header[SIZE_OFFSET] == 0) {
+        if (header.length < BLOCK_BYTES) {
+            throw new EOFException(INCOMPLETE);
+        } else if (header[SIZE_OFFSET] == 0) {
             return false;
         }
         out.write(header);
         if (whole || header[TYPE_OFFSET] != '5') {
-            tar.transferTo(out);
+            copyToEnd(tar, out);
         } else {
             out.write(new byte[2 * BLOCK_BYTES]);
         }
         return true;
+    }
+
+    private static void copyToEnd(InputStream tar, OutputStream out) throws IOException {
+        byte[] chunk = new byte[64 << 10];
+        long total = 0;
+        long zeros = 0;
+        for (int length = tar.read(chunk); length >= 0; length = tar.read(chunk)) {
+            out.write(chunk, 0, length);
+            total += length;
+            int end = length;
+            while (end > 0 && chunk[end - 1] == 0) {
+                end--;
+            }
+            zeros = end == 0 ? zeros + length : length - end;
+        }
+        if (total % BLOCK_BYTES != 0 || zeros < 2 * BLOCK_BYTES) {
+            throw new EOFException(INCOMPLETE);
+        }
     }
 
     /** Writes the files into a stopped container, and returns the deleted ones that its image brings back. */

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +90,22 @@ class AdoptedVolumeTest {
             assertThat(Files.getAttribute(docker, "unix:mode")).isEqualTo(040710);
         } finally {
             AtomicFiles.deleteTree(other);
+        }
+    }
+
+    @Test
+    @Tag("privileged")
+    void keepsTheSourceIfTheCopyLacksAnExtendedAttribute() throws Exception {
+        Files.setAttribute(docker.resolve("photo"), "user:album", new byte[] {'a'});
+        Path other = Files.createDirectory(directory.resolve("other"));
+        HostCommand.run("mount", "-t", "ramfs", "ramfs", other.toString());
+        try {
+            assertThatThrownBy(plan(other)::take).hasMessageContainingAll("photo", "extended attribute user.album");
+
+            assertThat(docker.resolve("photo")).hasContent("whole");
+            assertThat(other.resolve("album")).isEmptyDirectory();
+        } finally {
+            HostCommand.run("umount", other.toString());
         }
     }
 

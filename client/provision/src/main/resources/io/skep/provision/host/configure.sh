@@ -29,7 +29,9 @@ engine() { timeout 120 docker --host unix:///var/run/docker.sock "$@" 9>&-; }
 # Records Docker's running containers other than tasks, oldest first. The list outlasts an interrupted run.
 record_containers() {
   systemctl --quiet is-active docker.service || return 0
-  engine ps --format '{{.ID}} {{.Label "com.docker.swarm.task.id"}}' | sed -n 's/ $//p' | tac >>"$containers"
+  # Not in the pipeline, which would hide a failure, and leave the containers stopped after the restart.
+  running=$(engine ps --format '{{.ID}} {{.Label "com.docker.swarm.task.id"}}') || return 1
+  echo "$running" | sed -n 's/ $//p' | tac >>"$containers"
 }
 
 # Retries, because a container may need another one, or an overlay network of a node that is still connecting.
@@ -82,7 +84,10 @@ if [ -n "$RESTART" ]; then
     quietly skepd --validate || give_up untouched
     release_dead_socket
   else
-    record_containers
+    record_containers || {
+      each_file restore
+      fail "failed to list Docker's containers, which would stay stopped after its restart; check that docker ps works"
+    }
   fi
   restart_daemon || give_up restarted
   systemctl --quiet enable "$UNIT.service" 2>/dev/null || true

@@ -66,7 +66,7 @@ final class ApiListeners implements AutoCloseable {
                 LOG.info("API listening on inherited descriptor {}", descriptor.fd());
             }
             if (!descriptors.isEmpty()) {
-                DockerGroupAccess.grant();
+                DockerGroupAccess.apply();
             }
         } catch (IOException e) {
             throw new StartException(String.valueOf(e.getMessage()), e);

@@ -2,6 +2,7 @@ package io.skep.daemon.adopt;
 
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
+import io.skep.linux.DockerGroup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,6 +52,8 @@ final class EngineUnits {
     /** Stops Docker and its containers, and prevents it from starting. */
     static void stopDocker() throws IOException, InterruptedException {
         GUARD.hold();
+        // Its users keep the access that they have to these containers.
+        AtomicFiles.delete(DockerGroup.EXCLUSION);
         HostCommand.run("systemctl", "daemon-reload");
         for (String unit : DOCKER) {
             if (property(unit, "LoadState").equals("loaded")) {

@@ -20,13 +20,20 @@ systemctl reset-failed skepd.service skepd.socket 2>/dev/null || true
 [ -d "$home.previous" ] || install_recommended
 if [ "$FORMAT" = deb ]; then
   mask_new_haproxy
+  dpkg_install() { quietly dpkg --force-confdef --force-confold "$@" -i "$file"; }
+  has_any_package() { dpkg-query --show --showformat '${db:Status-Status}\n' "$@" 2>/dev/null | grep -qx installed; }
+  # Without these, dpkg would leave the package unconfigured, and apt cannot reinstall it then.
+  has_runtime() { has_any_package containerd containerd.io && has_any_package crun runc containerd.io; }
   # apt adds the recommended packages to a new installation; without a mirror, what the host has must do.
   # shellcheck disable=SC2086
-  if [ -n "$home" ] && [ -z "$PACKAGES" ] && quietly dpkg --force-confdef --force-confold -i "$file" 2>/dev/null; then
+  if [ -n "$home" ] && [ -z "$PACKAGES" ] && has_runtime && dpkg_install 2>/dev/null; then
     :
   elif ! apt_install --reinstall --allow-downgrades "$file" $PACKAGES; then
     [ -z "$PACKAGES" ] || fail "failed to install Skep with $PACKAGES"
-    quietly dpkg --force-confdef --force-confold -i "$file" || fail "failed to install the package"
+    if ! dpkg_install 2>/dev/null; then
+      dpkg_install --ignore-depends=containerd,crun || fail "failed to install the package"
+      notice "warning: no package provides containerd and crun or runc, so apt reports unmet dependencies; run apt install containerd"
+    fi
   fi
 else
   install_dependencies

@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import java.util.TreeSet;
 import com.google.protobuf.ByteString;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
@@ -49,6 +50,9 @@ final class PeriodicSource implements VolumeWorker {
     private final Function<Path, CopyRefresher> refreshers;
     private final PeriodicReport.Builder report = PeriodicReport.newBuilder();
     private final VolumeProgress.Builder progress = VolumeProgress.newBuilder();
+    /** The host paths that are other directories than in the last complete pass. */
+    private final Set<String> replaced = new TreeSet<>();
+
     private boolean ended;
     private long reportedNanos = System.nanoTime();
     private @Nullable RelayConnection connection;
@@ -90,7 +94,16 @@ final class PeriodicSource implements VolumeWorker {
                 throw e;
             }
         }
-        Path manifests = leases.beforePass(order, found);
+        // Until this pass is complete, the next one must find them replaced too.
+        Path manifests = leases.beforePass(
+                order,
+                found.stream()
+                        .map(claim -> replaced.contains(claim.getHostPath())
+                                ? claim.toBuilder()
+                                        .setExpectedPath(leases.lastSent(claim.getName()).getExpectedPath())
+                                        .build()
+                                : claim)
+                        .toList());
         for (Map.Entry<VolumeClaim, BoundPath> path : paths.resolve(operation).entrySet()) {
             // A path that no task has created yet is sent as the empty directory that it will be.
             Path real = path.getValue().real();
@@ -104,13 +117,16 @@ final class PeriodicSource implements VolumeWorker {
             checks.requireNoWriters(true);
         }
         send(refreshers.apply(manifests), roots);
+        if (!replaced.isEmpty()) {
+            leases.recordSent(found);
+        }
     }
 
     private static Path emptyDirectory(Path path) throws IOException {
         return Files.exists(path) ? path : Files.setAttribute(Files.createDirectories(path), "unix:mode", 0755);
     }
 
-    /** Returns the identity of a host path. Unlike a task, a pass refuses a new directory that the app has filled. */
+    /** Returns the identity of a host path. Unlike a task, a pass also notices a new directory that the app has filled. */
     private HostPathState requirePath(VolumeClaim claim) throws IOException, InterruptedException {
         boolean accepted = order.getMayBeEmptyList().contains(claim.getName());
         if (accepted) {
@@ -127,8 +143,11 @@ final class PeriodicSource implements VolumeWorker {
                 && sent.getGeneration() == claim.getGeneration();
         // Editors replace a single file with each change.
         if (remembered && !Files.isRegularFile(now.real()) && !isSame(now, before)) {
-            throw new IOException(
-                    refusal(claim, now.exists() ? "is not the directory that was copied before" : "is missing"));
+            if (now.lacksMount(before.getMountPoint())) {
+                throw new IOException(refusal(claim, "has lost the file system at " + before.getMountPoint()));
+            }
+            replaced.add(claim.getHostPath());
+            remembered = false;
         }
         return HostPathState.newBuilder()
                 .setMountPoint(now.state().getMountPoint())
@@ -165,6 +184,7 @@ final class PeriodicSource implements VolumeWorker {
             CopyRefresher.Outcome outcome = refresher.pass(
                     roots,
                     mayBeEmpty,
+                    replaced,
                     ByteString.EMPTY,
                     () -> writers.pause(
                             operation.getVolumesList(),
@@ -187,7 +207,7 @@ final class PeriodicSource implements VolumeWorker {
                     .filter(claim -> ClaimedPaths.source(claim).equals(e.root()))
                     .toList();
             emptied.forEach(claim -> report.addEmptied(claim.getName()));
-            throw new IOException(refusal(emptied.getFirst(), "has been emptied"), e);
+            throw new IOException(refusal(emptied.getFirst(), "has been emptied or replaced"), e);
         } finally {
             measuring.interrupt();
             // A later report would replace that of the outcome.

@@ -1,5 +1,6 @@
 package io.skep.task;
 
+import io.skep.common.SpaceShortageException;
 import com.google.common.io.ByteStreams;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.Times;
@@ -33,6 +34,7 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
     private final VolumeOperator.Context context;
     private final StandbyPlaces places;
     private final FormerData former;
+    private final EmptiedData emptied;
     private final LeaseGuard guard;
     private @Nullable RelayConnection connection;
 
@@ -41,12 +43,14 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
             VolumeOperator.Context context,
             StandbyPlaces places,
             FormerData former,
+            EmptiedData emptied,
             LeaseGuard guard) {
         this.operation = operation;
         this.order = operation.getPeriodic();
         this.context = context;
         this.places = places;
         this.former = former;
+        this.emptied = emptied;
         this.guard = guard;
     }
 
@@ -72,7 +76,20 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
         for (VolumeClaim claim : roots.values()) {
             prepare(stored, copy, claim);
         }
-        boolean changed = copy.receive(roots.keySet(), () -> requireCurrent(stored), in, out);
+        emptied.expire(stored, order.getAsOf());
+        boolean changed;
+        try {
+            changed = copy.receive(
+                    roots.keySet(),
+                    () -> requireCurrent(stored),
+                    (name, files, bytes) ->
+                            emptied.keep(stored, Objects.requireNonNull(roots.get(name)), order.getAsOf(), files, bytes),
+                    in,
+                    out);
+        } catch (SpaceShortageException e) {
+            emptied.freeSpace(stored);
+            throw e;
+        }
         Map<String, TreeSize> sizes = copy.complete()
                 .orElseThrow(() -> new IOException("the copy is damaged; check the disk"))
                 .sizes();
@@ -85,7 +102,8 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
                 stored.remove(each.getKey());
                 continue;
             }
-            stored.put(each.getKey(), root.toBuilder().clearSeed());
+            stored.put(each.getKey(), stored.record().getRootsOrThrow(each.getKey()).toBuilder().clearSeed());
+            emptied.afterPass(stored, claim, order.getAsOf(), report);
             if (changed) {
                 label(
                         claim,

@@ -37,6 +37,7 @@ final class PeriodicWorkers {
     private final LeaseGuard guard;
     private final StandbyPlaces places;
     private final FormerData former;
+    private final EmptiedData emptied;
     private final NameLocks locks = new NameLocks();
     private final Map<Path, CopyRefresher> refreshers = new ConcurrentHashMap<>();
 
@@ -65,6 +66,7 @@ final class PeriodicWorkers {
         this.guard = guard;
         this.places = new StandbyPlaces(Objects.requireNonNull(volumesDirectory.getParent()), paths);
         this.former = new FormerData(volumes, users, paths);
+        this.emptied = new EmptiedData(volumes, volumesDirectory);
     }
 
     /** Returns the directory of the records. */
@@ -99,7 +101,7 @@ final class PeriodicWorkers {
     VolumeWorker worker(VolumeOperation operation, VolumeOperator.Context context, VolumePasses checks) {
         return switch (operation.getPeriodic().getRole()) {
             case SEND -> new PeriodicSource(operation, context, checks, paths, writers, leases, this::refresher);
-            case RECEIVE -> onCopy(operation, new PeriodicTarget(operation, context, places, former, guard));
+            case RECEIVE -> onCopy(operation, new PeriodicTarget(operation, context, places, former, emptied, guard));
             case INSTALL ->
                 onCopy(operation, new CopyInstaller(operation, volumes, users, volumesDirectory, paths, places));
             case DELETE -> onCopy(operation, (stored, _) -> stored.delete());

@@ -136,6 +136,19 @@ final class SourceLeases implements AutoCloseable {
         return source(records.get(), name).getClaim();
     }
 
+    /** Replaces the claims that {@link #beforePass} has recorded. */
+    synchronized void recordSent(List<VolumeClaim> claims) throws IOException {
+        records.update(known -> {
+            SourceRecords.Builder next = known.toBuilder();
+            claims.stream()
+                    .filter(claim -> known.containsSources(claim.getName()))
+                    .forEach(claim -> next.putSources(
+                            claim.getName(),
+                            source(known, claim.getName()).toBuilder().setClaim(claim).build()));
+            return next.build();
+        });
+    }
+
     /** Lets the next pass accept other directories at some host paths, and below them. */
     synchronized void forgetDirectories(List<VolumeClaim> paths) throws IOException {
         records.update(known -> {

@@ -103,6 +103,22 @@ final class StandbyPlaces {
                 .resolve(directory.getFileName());
     }
 
+    /** Creates the directory of a volume on the disk of a copy, where the deletion of that copy does not reach it. */
+    static Path createVolumeHome(Path directory, String volume) throws IOException {
+        Path base = Objects.requireNonNull(directory.getParent());
+        if (base.endsWith("skep-standby")) {
+            base = Objects.requireNonNull(base.getParent());
+        } else {
+            // The copy lies among the owner's files.
+            base = base.resolve(".skep-old");
+            HostPathStaging.createPrivate(base);
+        }
+        Path home = base.resolve(ExternalData.DIRECTORY).resolve(volume);
+        HostPathStaging.createPrivate(base.resolve(ExternalData.DIRECTORY));
+        HostPathStaging.createPrivate(home);
+        return home;
+    }
+
     /** Returns whether a host path may be a link to the installed copy in a directory. */
     boolean isLinkable(Path directory) throws IOException {
         return Objects.requireNonNull(directory.getParent()).endsWith("skep-standby")

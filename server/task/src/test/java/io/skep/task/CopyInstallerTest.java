@@ -3,6 +3,7 @@ package io.skep.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Instant;
 import com.google.protobuf.ByteString;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerTransport;
@@ -57,6 +58,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @Tag("privileged")
 final class CopyInstallerTest implements VolumeOperator.Context {
+    private static final Duration HISTORY = Duration.ofDays(30);
+
+    private final Instant start = Instant.now().minus(HISTORY);
     private final TestEngine engine = new TestEngine();
     private final Path dataRoot = engine.fixture.directory;
     private final ClaimedPaths paths = new ClaimedPaths(dataRoot, List::of);
@@ -71,6 +75,7 @@ final class CopyInstallerTest implements VolumeOperator.Context {
     private final Path root;
     private final Path photos;
     private final Path settings;
+    private List<KeptFiles> emptied = List.of();
     private long sentBytes;
     private boolean current = true;
 
@@ -248,6 +253,80 @@ final class CopyInstallerTest implements VolumeOperator.Context {
         assertThat(photos.resolve("beach")).hasContent("copied");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "app", "app/photos", "chosen"})
+    void theFilesOfEmptiedDataOutliveTheCopy(String disk) throws Exception {
+        if (disk.equals("chosen")) {
+            location.setDirectory(mount(disk).toString());
+        } else if (!disk.isEmpty()) {
+            mount(disk);
+        }
+        passAt(Duration.ZERO);
+        Files.delete(root.resolve("source/db/rows"));
+        Files.delete(root.resolve("source/photos/beach"));
+        write("source/settings", "");
+
+        passAt(Duration.ofMinutes(15));
+        install();
+        stored().delete();
+
+        assertThat(data("db")).isEmptyDirectory();
+        assertThat(emptied).extracting(KeptFiles::getVolume).containsExactlyInAnyOrder("db", "photos", "settings");
+        assertThat(emptied).noneMatch(KeptFiles::getLasting);
+        assertThat(oldData()).containsExactlyInAnyOrder("rows=copied", "beach=copied", "settings=copied");
+    }
+
+    @Test
+    void anInboxLeavesLittleAndPushesNoWipeOut() throws Exception {
+        passAt(Duration.ZERO);
+        Files.delete(root.resolve("source/photos/beach"));
+        passAt(Duration.ofDays(2));
+
+        for (int i = 1; i <= 6; i++) {
+            write("source/photos/scan" + i, i == 2 ? "large".repeat(5000) : "small");
+            passAt(Duration.ofDays(4).plusHours(i));
+            Files.delete(root.resolve("source/photos/scan" + i));
+            passAt(Duration.ofDays(4).plusHours(i).plusMinutes(15));
+        }
+
+        assertThat(emptied).singleElement().matches(KeptFiles::getLasting);
+        assertThat(oldData()).containsExactlyInAnyOrder("beach=copied", "scan2=largel", "scan5=small", "scan6=small");
+        passAt(Duration.ofDays(9));
+        assertThat(emptied).isEmpty();
+        assertThat(oldData()).containsExactlyInAnyOrder("scan2=largel", "scan5=small", "scan6=small");
+        passAt(Duration.ofDays(12));
+        assertThat(oldData()).isEmpty();
+    }
+
+    @Test
+    void aLeadersClockAloneDeletesNoOldData() throws Exception {
+        passAt(HISTORY);
+        Files.delete(root.resolve("source/photos/beach"));
+        passAt(HISTORY);
+
+        passAt(HISTORY.plusDays(365));
+
+        assertThat(oldData()).containsExactly("beach=copied");
+    }
+
+    /** Runs a pass that the leader has ordered some time after the start of the history. */
+    private void passAt(Duration offset) throws Exception {
+        operation.getPeriodicBuilder().getAsOfBuilder().setSeconds(start.plus(offset).getEpochSecond());
+        pass();
+    }
+
+    /** Returns the names and first bytes of the files in all volumes with old data. */
+    private List<String> oldData() throws IOException {
+        List<String> found = new ArrayList<>();
+        for (Path volume : PathSwap.entries(dataRoot.resolve("volumes"), name -> name.contains(".replaced-"))) {
+            for (Path file : PathSwap.entries(data(String.valueOf(volume.getFileName())), _ -> true)) {
+                String content = Files.readString(file);
+                found.add(file.getFileName() + "=" + content.substring(0, Math.min(content.length(), 6)));
+            }
+        }
+        return found;
+    }
+
     private Map<String, String> pass() throws Exception {
         Pipe there = Pipe.open();
         Pipe back = Pipe.open();
@@ -259,7 +338,7 @@ final class CopyInstallerTest implements VolumeOperator.Context {
                 try (InputStream responses = Channels.newInputStream(back.source());
                         OutputStream data = Channels.newOutputStream(there.sink())) {
                     return new CopyRefresher(root.resolve("manifests"), InstantSource.system())
-                            .pass(sources, Set.of(), ByteString.EMPTY, () -> () -> {}, _ -> {}, responses, data);
+                            .pass(sources, Set.of(), Set.of(), ByteString.EMPTY, () -> () -> {}, _ -> {}, responses, data);
                 }
             });
             new PeriodicTarget(
@@ -267,9 +346,11 @@ final class CopyInstallerTest implements VolumeOperator.Context {
                             this,
                             places,
                             former,
+                            new EmptiedData(engine::volumes, dataRoot.resolve("volumes")),
                             new LeaseGuard(root.resolve("guard"), Duration.ZERO))
                     .receive(stored(), report, in, out);
             sentBytes = sent.get().sentBytes();
+            emptied = report.getEmptiedFilesList();
         }
         return kept(report);
     }

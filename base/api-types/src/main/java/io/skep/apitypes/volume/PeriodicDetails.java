@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param failedAt when a pass or a takeover has last failed
  * @param takingOver whether a failover or the last step of a move is under way
  * @param home after a failover, the node that the data came from; otherwise empty
- * @param kept the files that failovers have left behind or set aside
+ * @param kept the files that failovers have left behind or set aside, and those from before it was emptied
  */
 public record PeriodicDetails(
         long intervalSeconds,
@@ -28,7 +28,7 @@ public record PeriodicDetails(
         String home,
         List<Kept> kept) {
     /**
-     * Files that only the owner deletes.
+     * Old data on a node.
      *
      * @param node the node that has them
      * @param location a host path or a volume; empty until that node has returned
@@ -40,7 +40,7 @@ public record PeriodicDetails(
     /**
      * The options of a pass.
      *
-     * @param acceptEmpty whether it may empty the copy of data that was found emptied
+     * @param acceptEmpty whether it may empty the copy of missing or emptied data, and keep no old data
      */
     public record PassRequest(boolean acceptEmpty) {}
 }

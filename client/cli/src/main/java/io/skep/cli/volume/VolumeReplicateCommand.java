@@ -77,7 +77,7 @@ final class VolumeReplicateCommand implements Callable<Integer> {
 
     @Option(
             names = "--accept-empty",
-            description = "Like --now, and let data that you have emptied empty its periodic copy")
+            description = "Like --now, but keep no old data of files that you have deleted")
     private boolean acceptEmpty;
 
     @Option(names = "--forget-kept", description = "Stop reporting the files that a failover has kept; deletes none")

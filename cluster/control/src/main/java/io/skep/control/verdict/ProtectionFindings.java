@@ -1,5 +1,7 @@
 package io.skep.control.verdict;
 
+import io.skep.control.model.ProtoTimes;
+import java.time.temporal.ChronoUnit;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
@@ -60,6 +62,9 @@ public final class ProtectionFindings {
                 all.addLapse(volume);
             }
             all.addLeftovers(volume);
+            volume.getPeriodic().getKeptList().stream()
+                    .filter(KeptFiles::hasEmptiedAt)
+                    .forEach(kept -> all.addEmptied(volume, kept));
         }
         all.addKept(copied);
         visible.nodes().values().forEach(node -> all.addUnready(visible, node));
@@ -126,8 +131,13 @@ public final class ProtectionFindings {
                     volume,
                     SingleCopy.title(volume) + " is missing or has been emptied, so the standby keeps its last copy",
                     new Hint("check that its disk is mounted", ""),
-                    new Hint("if the files are lost, use that copy", PeriodicCopies.failoverCommand(state, volume)),
-                    new Hint("if it is meant to be empty, empty the copy too", replicate + " --accept-empty"));
+                    new Hint(
+                            "if the files are lost, use that copy; all of the app's data then returns to "
+                                    + copyTime(volume),
+                            PeriodicCopies.failoverCommand(state, volume)),
+                    new Hint(
+                            "only if it is meant to be empty: delete the last copy of its files",
+                            replicate + " --accept-empty"));
         } else if (!error.isEmpty()) {
             addLapse(
                     FindingCode.PERIODIC_COPY_FAILED,
@@ -193,6 +203,28 @@ public final class ProtectionFindings {
         }
     }
 
+    private void addEmptied(VolumeRecord volume, KeptFiles kept) {
+        // Only a pass deletes them.
+        boolean expires = PeriodicCopies.set(volume).getTarget().getNodeId().equals(kept.getNodeId());
+        String old = ShellWords.quote(kept.getLocation());
+        add(
+                "emptied " + kept.getLocation(),
+                new Finding(
+                        FindingCode.PERIODIC_COPY_EMPTIED,
+                        kept.getLasting() ? Severity.WARNING : Severity.NOTICE,
+                        subject(volume),
+                        SingleCopy.title(volume) + " was emptied or replaced; node "
+                                + VolumeRecords.nodeName(state, kept.getNodeId()) + " keeps its former files in volume "
+                                + kept.getLocation()
+                                + (expires
+                                        ? " until " + ProtoTimes.instant(kept.getExpiresAt()).truncatedTo(ChronoUnit.SECONDS)
+                                        : ""),
+                        new Hint("if that was a mistake, get the files back", "skep volume export " + old + " " + old),
+                        new Hint(
+                                "otherwise end this finding",
+                                "skep volume replicate " + ShellWords.quote(volume.getName()) + " --forget-kept")));
+    }
+
     private record Kept(VolumeRecord volume, KeptFiles files) {
         /** Old data without newer files only takes up space, so a node's places share one notice. */
         String key() {
@@ -208,7 +240,7 @@ public final class ProtectionFindings {
     private void addKept(List<VolumeRecord> volumes) {
         Map<List<Object>, List<Kept>> notices = volumes.stream()
                 .flatMap(volume -> volume.getPeriodic().getKeptList().stream().map(files -> new Kept(volume, files)))
-                .filter(kept -> !kept.files().getLocation().isEmpty())
+                .filter(kept -> !kept.files().getLocation().isEmpty() && !kept.files().hasEmptiedAt())
                 .collect(Collectors.groupingBy(
                         kept -> List.of(subject(kept.volume()), kept.key()), LinkedHashMap::new, Collectors.toList()));
         for (List<Kept> notice : notices.values()) {

@@ -83,13 +83,15 @@ public final class CopyRefresher {
      * Runs one pass. When it returns, the standby has the trees of one moment, with all writes from before the call.
      *
      * @param roots directories or regular files, by any names
-     * @param mayBeEmpty the roots for which no {@link EmptiedRootException} is thrown
+     * @param mayBeEmpty the roots whose former files the standby need not keep if they have been emptied
+     * @param replaced the roots that count as emptied, because they are other directories than in the last pass
      * @param label stored with the copy
      * @param progress called often, with how much of the trees the current round has covered
      */
     public Outcome pass(
             SortedMap<String, Path> roots,
             Set<String> mayBeEmpty,
+            Set<String> replaced,
             ByteString label,
             Pauser pauser,
             Consumer<TreeSize> progress,
@@ -99,7 +101,7 @@ public final class CopyRefresher {
         Instant start = clock.instant();
         paused = Duration.ZERO;
         RootSender.Pass pass = new RootSender.Pass(
-                new RecordInput(in), new RecordOutput(out), clock, previousStart, mayBeEmpty, checkpointBytes);
+                new RecordInput(in), new RecordOutput(out), clock, previousStart, mayBeEmpty, replaced, checkpointBytes);
         try (Closer open = Closer.create()) {
             List<RootSender> senders = new ArrayList<>();
             for (Map.Entry<String, Path> root : roots.entrySet()) {
@@ -139,7 +141,7 @@ public final class CopyRefresher {
             throw new IOException("the standby expects " + theirs + " instead of " + ours);
         }
         for (RootSender sender : senders) {
-            sender.agree(greeting.getRoots(theirs.indexOf(sender.name())));
+            sender.agree(greeting.getRoots(theirs.indexOf(sender.name())), greeting.getKeepsEmptied());
         }
     }
 
@@ -214,6 +216,9 @@ public final class CopyRefresher {
         TreeSize size = new TreeSize(0, 0);
         for (RootSender sender : senders) {
             sender.requireContent(sender.manifest());
+            if (sender.isEmptied(sender.manifest())) {
+                commit.addEmptied(sender.name());
+            }
             commit.putDigests(sender.name(), sender.manifest().digest());
             size = size.plus(sender.manifest().stamps().size());
         }

@@ -2,7 +2,7 @@ package io.skep.engine.copy;
 
 import java.io.IOException;
 
-/** Signals that a root has lost all or nearly all of the files in the standby's copy. */
+/** A root has been emptied, and the standby is too old to keep its former files beside the copy. */
 public final class EmptiedRootException extends IOException {
     private static final long serialVersionUID = 1L;
 

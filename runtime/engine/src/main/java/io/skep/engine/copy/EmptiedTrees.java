@@ -37,10 +37,24 @@ final class EmptiedTrees {
         TreeManifest.Cursor cursor = manifest.read();
         for (String path = cursor.path(); path != null; path = cursor.path()) {
             long bytes = cursor.takeEntry().getMetadata().getSize();
-            if (bytes > 0 && !path.startsWith(".", path.lastIndexOf('/') + 1)) {
+            if (isContent(path, bytes)) {
                 sum = sum.plus(new TreeSize(bytes, 1));
             }
         }
         return sum;
+    }
+
+    static boolean hasContent(TreeManifest manifest) throws IOException {
+        TreeManifest.Cursor cursor = manifest.read();
+        for (String path = cursor.path(); path != null; path = cursor.path()) {
+            if (isContent(path, cursor.takeEntry().getMetadata().getSize())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isContent(String path, long bytes) {
+        return bytes > 0 && !path.startsWith(".", path.lastIndexOf('/') + 1);
     }
 }

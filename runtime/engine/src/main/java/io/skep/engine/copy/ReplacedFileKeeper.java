@@ -58,7 +58,7 @@ final class ReplacedFileKeeper implements TreeScanner.Changes {
         for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
             ByteString parent = TreePaths.encode(path.substring(0, slash));
             FileStatus status = Objects.requireNonNull(tree.find(parent));
-            createDirectory(describe(tree.locate(parent), status));
+            createDirectory(describe(keptName, tree.locate(parent), status));
         }
     }
 
@@ -70,7 +70,7 @@ final class ReplacedFileKeeper implements TreeScanner.Changes {
     }
 
     private void copy(TreeWalker.Location location, FileStatus status) throws IOException {
-        TreeEntry entry = describe(location, status);
+        TreeEntry entry = describe(keptName, location, status);
         if (status.isDirectory()) {
             createDirectory(entry);
             TreeWalker.visitChildren(location, this::copy);
@@ -85,7 +85,8 @@ final class ReplacedFileKeeper implements TreeScanner.Changes {
         }
     }
 
-    private TreeEntry describe(TreeWalker.Location location, FileStatus status) throws IOException {
+    /** Describes an entry of the tree as part of another root. */
+    static TreeEntry describe(String keptName, TreeWalker.Location location, FileStatus status) throws IOException {
         return TreeScanner.newEntry(location, status, false)
                 .setPath(TreePaths.encode(keptName + location.path().substring(TrackedTree.NAME.length())))
                 .setMetadata(TreeScanner.metadata(location, status))

@@ -35,6 +35,7 @@ final class RootSender implements Closeable {
             InstantSource clock,
             Instant previousStart,
             Set<String> mayBeEmpty,
+            Set<String> replaced,
             long checkpointBytes) {}
 
     /** The changes of a root in a spool. */
@@ -50,6 +51,7 @@ final class RootSender implements Closeable {
     private TreeScanner.Stability stability = (_, _) -> false;
     private Duration rereadSpan;
     private boolean changed;
+    private boolean standbyKeepsEmptied;
 
     RootSender(String name, Path path, Path directory, Pass pass) throws IOException {
         this.name = name;
@@ -100,7 +102,8 @@ final class RootSender implements Closeable {
     }
 
     /** Continues from what the standby has. */
-    void agree(RefreshGreeting.Root greeting) throws IOException {
+    void agree(RefreshGreeting.Root greeting, boolean keepsEmptied) throws IOException {
+        standbyKeepsEmptied = keepsEmptied;
         standby = greeting;
         StoredManifest assumed = manifest().stored();
         RoundCheckpoint checkpoint = greeting.getStaged().getCheckpoint();
@@ -184,12 +187,18 @@ final class RootSender implements Closeable {
             throw missing(name);
         } else if (isReplaced()) {
             throw new IOException(name + " was replaced or unmounted during the pass");
-        } else if (!pass.mayBeEmpty().contains(name) && isEmptied(manifest)) {
+        } else if (!standbyKeepsEmptied && isEmptied(manifest)) {
             throw new EmptiedRootException(name);
         }
     }
 
-    private boolean isEmptied(TreeManifest manifest) throws IOException {
+    /** Returns whether the standby's files must not simply give way to those of a manifest. */
+    boolean isEmptied(TreeManifest manifest) throws IOException {
+        if (pass.mayBeEmpty().contains(name)) {
+            return false;
+        } else if (pass.replaced().contains(name)) {
+            return true;
+        }
         Optional<StoredManifest> copied = tree.store().latest(standby.getDigest()::equals);
         if (copied.isEmpty() || copied.get().getStamps().getCount() == 0) {
             // The copy on this new standby will replace the one that was committed last.

@@ -33,6 +33,18 @@ public final class StandbyCopy {
         void beforeCommit() throws IOException;
     }
 
+    /** Takes the former files of a root that was emptied or replaced on the source. */
+    @FunctionalInterface
+    public interface EmptiedKeeper {
+        /**
+         * Called after the gate, just before the commit. If it throws, the copy stays as it is.
+         *
+         * @param files a directory or file in the root's directory, to be renamed; null if the copy had no files
+         * @param bytes the size of the root before the pass
+         */
+        void keep(String root, @Nullable Path files, long bytes) throws IOException;
+    }
+
     private final Path directory;
 
     private StandbyCopy(Path directory) {
@@ -100,9 +112,19 @@ public final class StandbyCopy {
      * Receives one pass, and returns whether it changed the copy.
      *
      * @param roots the same as the source's; the commit deletes any others
+     * @param keeper without one, the source refuses to send an emptied root
      */
-    public boolean receive(Set<String> roots, CommitGate gate, InputStream in, OutputStream out) throws IOException {
-        return new StandbyPass(recover(), new TreeSet<>(roots), in, out).receive(gate);
+    public boolean receive(
+            Set<String> roots, CommitGate gate, @Nullable EmptiedKeeper keeper, InputStream in, OutputStream out)
+            throws IOException {
+        return new StandbyPass(recover(), new TreeSet<>(roots), keeper, in, out).receive(gate);
+    }
+
+    /** Returns whether a root has a file that is neither empty nor hidden. */
+    public boolean hasContent(String root) throws IOException {
+        try (TrackedTree tracked = recover().root(root).track()) {
+            return EmptiedTrees.hasContent(tracked.manifest());
+        }
     }
 
     /** Returns the copy; empty before the first commit, and while it is known to be damaged. */

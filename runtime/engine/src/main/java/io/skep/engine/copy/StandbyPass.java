@@ -1,5 +1,6 @@
 package io.skep.engine.copy;
 
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import io.skep.common.SpaceShortageException;
 import io.skep.engine.record.RefreshGreeting;
@@ -26,11 +27,13 @@ import java.util.TreeMap;
 final class StandbyPass {
     private final StandbyLedger ledger;
     private final Set<String> names;
+    private final StandbyCopy.@Nullable EmptiedKeeper keeper;
     private final RecordInput in;
     private final RecordOutput out;
     private Map<String, StandbyRoot.Inspection> trees = Map.of();
 
-    StandbyPass(StandbyLedger ledger, Set<String> names, InputStream in, OutputStream out) {
+    StandbyPass(StandbyLedger ledger, Set<String> names, StandbyCopy.@Nullable EmptiedKeeper keeper, InputStream in, OutputStream out) {
+        this.keeper = keeper;
         this.ledger = ledger;
         this.names = names;
         this.in = new RecordInput(in);
@@ -65,7 +68,7 @@ final class StandbyPass {
                     root.staging(), round -> recorded.contains(root.staging().resolve(round)));
         }
         trees = ledger.inspect(names);
-        RefreshGreeting.Builder greeting = RefreshGreeting.newBuilder();
+        RefreshGreeting.Builder greeting = RefreshGreeting.newBuilder().setKeepsEmptied(keeper != null);
         for (String name : names) {
             if (!ledger.root(name).canResume()) {
                 ledger.discardRounds(ledger.root(name));
@@ -160,11 +163,25 @@ final class StandbyPass {
                 && ledger.record().getDamage().isEmpty()) {
             return false;
         }
+        List<StandbyRoot> emptied = names.stream()
+                .filter(commit.getEmptiedList()::contains)
+                .map(ledger::root)
+                .filter(root -> !root.rounds().isEmpty())
+                .toList();
+        for (StandbyRoot root : emptied) {
+            if (tree(root).hasFiles()) {
+                EmptiedFiles.collect(root);
+            }
+        }
         for (String name : names) {
             requireSpace(ledger.root(name), ledger.root(name).applyBytes(), needed);
         }
         gate.beforeCommit();
         TreeWalker.checkInterrupted();
+        for (StandbyRoot root : emptied) {
+            Objects.requireNonNull(keeper)
+                    .keep(root.name(), tree(root).hasFiles() ? EmptiedFiles.path(root) : null, root.size().bytes());
+        }
         ledger.save(StandbyCopyRecord.newBuilder()
                 .putAllRoots(roots)
                 .setLabel(commit.getLabel())

@@ -2,6 +2,7 @@ package io.skep.engine.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -39,6 +40,8 @@ final class RefreshPair {
     final Path target;
     final SortedMap<String, Path> roots = new TreeMap<>();
     Set<String> mayBeEmpty = Set.of();
+    Set<String> replaced = Set.of();
+    StandbyCopy.@Nullable EmptiedKeeper keeper;
     InstantSource clock = CopySession.LATER;
     CopyRefresher.Pauser pauser = () -> () -> {};
     StandbyCopy.CommitGate gate = () -> {};
@@ -95,13 +98,13 @@ final class RefreshPair {
                         down,
                         failure,
                         (in, out) -> outcome.set(
-                                refresher.pass(roots, mayBeEmpty, label, counted, _ -> {}, in, limited(out)))),
+                                refresher.pass(roots, mayBeEmpty, replaced, label, counted, _ -> {}, in, limited(out)))),
                 new Side(
                         standbyFault,
                         down,
                         up,
                         failure,
-                        (in, out) -> standby().receive(roots.keySet(), gate, in, out)));
+                        (in, out) -> standby().receive(roots.keySet(), gate, keeper, in, out)));
         sides.forEach(Thread::start);
         for (Side side : sides) {
             side.join();

@@ -4,6 +4,7 @@ import static io.skep.engine.copy.TestTrees.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.Objects;
 import io.skep.common.SpaceShortageException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class StandbyCopyTest {
     private static final String ALL_TIMES = "find . -printf '%p %i %C@\\n' | sort";
+    private static final String FILES = "find . -printf '%p %y %m %T@ %l\\n' -type f -exec cksum {} + | sort";
 
     @TempDir
     Path directory;
@@ -232,6 +234,51 @@ final class StandbyCopyTest {
         change("rm photos/2026/*");
         assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
         assertThatThrownBy(pair::pass).isInstanceOf(EmptiedRootException.class);
+    }
+
+    @Test
+    void copiesAnEmptiedRootAndKeepsItsFormerTree() throws Exception {
+        change("ln -s 2026/1 photos/link; echo 1 > photos/.marker; echo full > photos/index; chmod 750 photos/2026");
+        var _ = pair.refresh();
+        String before = shell(pair.tree("photos"), FILES);
+        Object inode = Files.getAttribute(pair.tree("photos").resolve("2026/1"), "unix:ino");
+        Path kept = keepEmptied();
+        change("mv photos/2026/2 photos/.moved; rm -r photos/2026 photos/link; : > photos/index; echo row >> db/table");
+
+        pair.gate = () -> {
+            throw new IOException("cancelled");
+        };
+        assertThatThrownBy(pair::pass).hasMessage("cancelled");
+        assertThat(pair.standby().verify()).isEmpty();
+        pair.gate = () -> {};
+        var _ = pair.refresh();
+
+        assertThat(shell(kept, FILES)).isEqualTo(before);
+        assertThat(Files.getAttribute(kept.resolve("2026/1"), "unix:ino")).isEqualTo(inode);
+        assertThat(shell(kept, "find . -type f -links +1")).isEmpty();
+        assertThat(pair.standby().hasContent("photos")).isFalse();
+        assertThat(pair.standby().hasContent("db")).isTrue();
+        assertThat(pair.pass().changed()).isFalse();
+    }
+
+    @Test
+    void keepsOnlyTheChangedFilesOfALargeRootThatWasReplaced(@TempDir Path large) throws Exception {
+        pair = new RefreshPair(large.resolve("source"), large.resolve("target"), "photos");
+        change("mkdir photos/2026; echo beach > photos/2026/1; head -c 257M /dev/urandom > photos/film");
+        var _ = pair.refresh();
+        Path kept = keepEmptied();
+        change("rm photos/2026/1");
+        pair.replaced = Set.of("photos");
+
+        var _ = pair.refresh();
+
+        assertThat(shell(kept, "find . -type f").strip()).isEqualTo("./2026/1");
+    }
+
+    private Path keepEmptied() {
+        Path kept = pair.target.resolve("kept");
+        pair.keeper = (_, files, _) -> Files.move(Objects.requireNonNull(files), kept);
+        return kept;
     }
 
     @Test

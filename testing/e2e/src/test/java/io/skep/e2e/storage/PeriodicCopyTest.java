@@ -2,6 +2,8 @@ package io.skep.e2e.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
@@ -145,18 +147,22 @@ class PeriodicCopyTest {
     }
 
     @Test
-    void noFailedPassHarmsTheCopy() {
+    void emptiedDataIsKeptAndNoFailedPassHarmsTheCopy() {
         inTask(home, "echo letter >/inbox/scan");
         protect();
 
-        inTask(home, "rm /inbox/scan");
-        assertThat(copyNow().expectFailure()).contains("has been emptied");
-        assertThat(shell(standby, "cat " + usb + "/skep-standby/album_inbox-*/data/scan"))
-                .isEqualTo("letter");
+        inTask(home, "rm /inbox/scan; echo invoice >/db/filed");
+        copyNow().expect();
+        assertThat(shell(standby, "cat " + usb + "/skep-standby/album_db-*/data/filed"))
+                .isEqualTo("invoice");
+        assertThat(shell(standby, "ls " + usb + "/skep-standby/album_inbox-*/data"))
+                .isEmpty();
+        assertThat(formerFiles("volume album_inbox").resolve("scan")).hasContent("letter");
         manager.skep("volume", "replicate", "album_inbox", "--accept-empty").expect();
 
         shell(home, "cd album; mv photos real; mkdir photos; touch photos/fresh");
-        assertThat(copyNow().expectFailure()).contains("is not the directory that was copied before");
+        copyNow().expect();
+        assertThat(formerFiles("album/photos").resolve("first")).hasContent("beach");
         shell(home, "cd album; rm -r photos; mv real photos");
 
         copyNow().expect();
@@ -216,6 +222,19 @@ class PeriodicCopyTest {
                                 Stream.of(options))
                         .toArray(String[]::new))
                 .expect();
+    }
+
+    /** Exports the old data that the status names, and returns its directory. */
+    private Path formerFiles(String title) {
+        String status = manager.skep("status", "--all").out();
+        Matcher kept = Pattern.compile(title + " was emptied or replaced; node " + standby.name()
+                        + " keeps its former files in volume (\\S+) until")
+                .matcher(status);
+        assertThat(kept.find()).as(status).isTrue();
+        assertThat(manager.skep("volume", "ls").expect()).contains(kept.group(1));
+        Path directory = lab.state().resolve(kept.group(1));
+        manager.skep("volume", "export", kept.group(1), directory.toString()).expect();
+        return directory;
     }
 
     private Shell.Result copyNow() {

@@ -55,7 +55,7 @@ public final class PeriodicCommands {
                 PeriodicCopies.put(
                         transaction, volume.toBuilder().clearPeriodicWish().build());
             case COPY_NOW -> copyNow(transaction, now, require(state, volume));
-            case ACCEPT_EMPTY -> acceptEmpty(transaction, now, require(state, volume));
+            case ACCEPT_EMPTY -> acceptEmpty(transaction, now, volume, require(state, volume));
             case FAIL_OVER -> failOver(transaction, now, volume, command.getFailOver(), check);
             case FAIL_BACK -> {
                 String homeId = volume.getPeriodic().hasSet()
@@ -132,14 +132,13 @@ public final class PeriodicCommands {
         }
     }
 
-    private static void acceptEmpty(Transaction transaction, Instant now, PeriodicSet set) {
-        if (set.names(volume -> volume.getPeriodic().getEmptied()).isEmpty()) {
-            throw refusal(
-                    "no pass has found volume " + set.first().getName() + " or the data that is copied with it empty");
-        }
+    private static void acceptEmpty(Transaction transaction, Instant now, VolumeRecord named, PeriodicSet set) {
+        boolean refused = set.volumes().stream().anyMatch(volume -> volume.getPeriodic().getEmptied());
         set.edit(
                 transaction,
-                (_, next) -> next.clearPass().setEmptyAccepted(next.getEmptyAccepted() || next.getEmptied()));
+                (volume, next) -> next.clearPass()
+                        .setEmptyAccepted(next.getEmptyAccepted()
+                                || (refused ? next.getEmptied() : volume.getName().equals(named.getName()))));
         copyNow(transaction, now, set.in(transaction.state()));
     }
 

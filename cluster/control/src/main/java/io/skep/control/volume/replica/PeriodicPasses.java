@@ -1,5 +1,8 @@
 package io.skep.control.volume.replica;
 
+import io.skep.common.ControlCharacters;
+import io.skep.wire.PeriodicState;
+import java.util.stream.Collectors;
 import io.skep.common.HumanDuration;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
@@ -58,6 +61,9 @@ final class PeriodicPasses {
     private static final Duration TURN = Duration.ofMinutes(1);
 
     private static final int FAILURES_PER_MOVE_MAX = 5;
+
+    /** For each volume. A standby has fewer. */
+    private static final int EMPTIED_MAX = 16;
 
     private PeriodicPasses() {}
 
@@ -245,6 +251,29 @@ final class PeriodicPasses {
                 next -> next.clearKept().addAllKept(left));
     }
 
+    /** Follows the former files that the standby keeps. Those that the owner has dismissed are not named again. */
+    private static void updateEmptied(VolumeRecord volume, PeriodicState.Builder next, VolumeReport report) {
+        Instant known = ProtoTimes.instant(PeriodicCopies.copy(volume).getAsOf());
+        Map<Boolean, List<KeptFiles>> ofStandby = next.getKeptList().stream()
+                .collect(Collectors.partitioningBy(
+                        kept -> kept.hasEmptiedAt() && kept.getNodeId().equals(report.getNodeId())));
+        next.clearKept().addAllKept(ofStandby.getOrDefault(false, List.of()));
+        report.getPeriodic().getEmptiedFilesList().stream()
+                .filter(kept -> kept.getVolume().equals(volume.getName())
+                        && !kept.getLocation().isEmpty())
+                .map(kept -> KeptFiles.newBuilder()
+                        .setNodeId(report.getNodeId())
+                        .setLocation(ControlCharacters.escape(kept.getLocation()))
+                        .setEmptiedAt(kept.getEmptiedAt())
+                        .setExpiresAt(kept.getExpiresAt())
+                        .setLasting(kept.getLasting())
+                        .build())
+                .filter(kept -> ofStandby.getOrDefault(true, List.of()).contains(kept)
+                        || ProtoTimes.instant(kept.getEmptiedAt()).isAfter(known))
+                .limit(EMPTIED_MAX)
+                .forEach(next::addKept);
+    }
+
     private static void complete(
             Transaction transaction, Instant now, PeriodicSet set, PeriodicPass pass, VolumeReport report) {
         Map<String, Long> sizes = report.getPeriodic().getSizeBytesMap();
@@ -259,6 +288,11 @@ final class PeriodicPasses {
             List<KeptFiles.Builder> kept = PeriodicOperations.kept(volume, report);
 
             PeriodicCopies.put(transaction, PeriodicCopies.with(withoutUsedUp(volume, target, report), next -> {
+                if (next.hasCopy() && isFirst.test(volume) && report.getPeriodic().getWasEmptied()) {
+                    // The new standby never had the files that have vanished.
+                    next.addAbandoned(next.getCopy());
+                }
+                updateEmptied(volume, next, report);
                 next.clearPass()
                         .clearEmptied()
                         .clearEmptyAccepted()

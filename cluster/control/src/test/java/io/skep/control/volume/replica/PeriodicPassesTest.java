@@ -2,6 +2,12 @@ package io.skep.control.volume.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Finding;
+import io.skep.control.verdict.ProtectionFindings;
+import io.skep.wire.VolumeReport;
+import io.skep.wire.KeptFiles;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.activity.ActivityLeases;
@@ -89,8 +95,6 @@ final class PeriodicPassesTest {
     @Test
     void onlyTheOwnerAcceptsAnEmptiedSourceAndOnlyOnce() {
         protect(PeriodicCluster.manual());
-        assertThat(nodes.rejection("photos", change -> change.setAcceptEmpty(true)))
-                .contains("no pass has found");
         nodes.cluster.advance(Duration.ofMinutes(15));
         nodes.fail(Role.RECEIVE, "it is empty", "photos");
         nodes.cluster.advance(Duration.ofMinutes(1));
@@ -100,6 +104,75 @@ final class PeriodicPassesTest {
         nodes.settle();
         nodes.cluster.advance(Duration.ofMinutes(15));
         assertThat(nodes.operation(Role.SEND).getPeriodic().getMayBeEmptyList()).isEmpty();
+    }
+
+    @Test
+    void emptinessCanBeAcceptedBeforeAPassHasRefusedIt() {
+        protect(PeriodicCluster.manual());
+
+        nodes.run("photos", change -> change.setAcceptEmpty(true));
+
+        assertThat(nodes.operation(Role.SEND).getPeriodic().getMayBeEmptyList()).containsExactly("photos");
+    }
+
+    @Test
+    void theFormerFilesOfEmptiedDataAreNamedUntilTheyAreDismissedOrGone() {
+        protect(PeriodicCluster.manual());
+        nodes.cluster.advance(Duration.ofMinutes(15));
+        KeptFiles wipe = emptiedNow("photos.replaced-1");
+        completeWith(wipe);
+        assertThat(findings()).singleElement().satisfies(finding -> {
+            assertThat(finding.severity()).isEqualTo(Severity.WARNING);
+            assertThat(finding.message()).contains("node host-b keeps its former files in volume photos.replaced-1 until");
+        });
+
+        nodes.cluster.advance(Duration.ofMinutes(15));
+        completeWith(wipe);
+        assertThat(findings()).hasSize(1);
+
+        nodes.run("photos", change -> change.setForgetKept(true));
+        nodes.cluster.advance(Duration.ofMinutes(15));
+        completeWith(wipe, emptiedNow("photos.replaced-2"));
+        assertThat(findings()).singleElement().matches(finding -> finding.message().contains("replaced-2"));
+
+        nodes.cluster.advance(Duration.ofMinutes(15));
+        completeWith();
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void aFormerStandbyKeepsItsCopyIfTheNewOneGotEmptiedData() {
+        protect(PeriodicCluster.manual());
+        nodes.enable(PeriodicCluster.manual().setStandbyId("c"), "data", "photos");
+
+        completeWith();
+
+        assertThat(nodes.operations(Role.DELETE)).isEmpty();
+        assertThat(findings()).isNotEmpty().allMatch(finding -> finding.code() == FindingCode.PERIODIC_COPY_UNUSED);
+    }
+
+    private KeptFiles emptiedNow(String location) {
+        return KeptFiles.newBuilder()
+                .setVolume("photos")
+                .setLocation(location)
+                .setEmptiedAt(nodes.operation(Role.RECEIVE).getPeriodic().getAsOf())
+                .setLasting(true)
+                .build();
+    }
+
+    private void completeWith(KeptFiles... emptied) {
+        assertThat(nodes.report(
+                        nodes.operation(Role.RECEIVE),
+                        VolumeReport.newBuilder()
+                                .setState(VolumeReport.State.SUCCEEDED)
+                                .setPeriodic(PeriodicReport.newBuilder()
+                                        .setWasEmptied(true)
+                                        .addAllEmptiedFiles(List.of(emptied)))))
+                .isTrue();
+    }
+
+    private List<Finding> findings() {
+        return ProtectionFindings.of(nodes.cluster.state(), nodes.cluster.state(), nodes.cluster.world.now());
     }
 
     @Test

@@ -40,7 +40,7 @@ public final class LeaseQueue implements Loop {
                 expiries.remove(event.id());
             }
         } else {
-            changed |= anyWaits && Activities.mayChange(event);
+            changed |= (anyWaits || (event.kind() == Kind.NODE && !expiries.isEmpty())) && Activities.mayChange(event);
         }
     }
 
@@ -54,7 +54,7 @@ public final class LeaseQueue implements Loop {
         wake = null;
         for (ActivityLease lease : transaction.state().activityLeases().values()) {
             Instant expiry = expiries.computeIfAbsent(lease.getId(), _ -> now.plus(ActivityLeases.TERM));
-            if (!expiry.isAfter(now)) {
+            if (!expiry.isAfter(now) || isOvertaken(transaction.state(), lease)) {
                 ActivityLeases.end(transaction, lease.getId());
             } else if (wake == null || expiry.isBefore(wake)) {
                 wake = expiry;
@@ -64,6 +64,19 @@ public final class LeaseQueue implements Loop {
                 .filter(lease -> lease.getPhase() == Phase.WAITING)
                 .sorted(OLDEST_FIRST)
                 .forEachOrdered(lease -> offerTurn(transaction, lease));
+    }
+
+    /**
+     * The last step of a conversion is in nobody's way while its node is down, so that the data can be restored
+     * elsewhere. When the node returns, that step replaces the volume's directory, with whatever a lease has put there.
+     */
+    private static boolean isOvertaken(ClusterState state, ActivityLease lease) {
+        return lease.getPhase() != Phase.WAITING
+                && ConflictTable.decide(ActivityKind.CONVERSION, ActivityKind.valueOf(lease.getKind()))
+                        != ConflictTable.Decision.PROCEEDS
+                && lease.getDataList().stream()
+                        .map(state.volumes()::get)
+                        .anyMatch(volume -> volume != null && RecordedActivities.isInstalling(state, volume));
     }
 
     private void offerTurn(Transaction transaction, ActivityLease lease) {

@@ -112,7 +112,7 @@ public final class RecordedActivities {
     }
 
     /** A conversion to a pinned volume ends when its node has put the new directory in place. */
-    private static boolean isInstalling(ClusterState state, VolumeRecord volume) {
+    static boolean isInstalling(ClusterState state, VolumeRecord volume) {
         return volume.getReplication().getRetiredList().stream()
                 .anyMatch(replica -> replica.getAction() == RetiredReplica.Action.INSTALL
                         && ActivitySupervisor.loss(state, List.of(replica.getNodeId())) == null);

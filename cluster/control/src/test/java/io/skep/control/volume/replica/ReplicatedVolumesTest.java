@@ -6,6 +6,9 @@ import static io.skep.wire.NodeStatus.State.DOWN;
 import static io.skep.wire.NodeStatus.State.READY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.wire.NodeStatus;
+import io.skep.wire.ActivityLease;
+import io.skep.wire.VolumeReplication;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
@@ -389,6 +392,32 @@ final class ReplicatedVolumesTest {
         nodes.update("db", spec -> spec.getReplicatedBuilder().setReplicas(0));
         lose("a");
         assertThat(nodes.volume("data").getNodeId()).isEqualTo("a");
+    }
+
+    @Test
+    void anImportEndsWhenANodeReturnsToFinishItsConversion() {
+        deployInSync("data");
+        removeService();
+        cluster().change(transaction -> {
+            VolumeRecord.Builder volume = nodes.volume("data").toBuilder();
+            transaction.put(
+                    Kind.VOLUME,
+                    volume.setReplication(VolumeReplication.newBuilder()
+                                    .addRetired(RetiredReplica.newBuilder()
+                                            .setNodeId("a")
+                                            .setPair(volume.getReplication().getPair())
+                                            .setAction(RetiredReplica.Action.INSTALL)))
+                            .build());
+        });
+        cluster().setNodeState("a", NodeStatus.State.DOWN);
+        String lease = beginImport();
+        assertThat(cluster().state().activityLeases().values())
+                .singleElement()
+                .matches(running -> running.getPhase() == ActivityLease.Phase.RUNNING);
+
+        cluster().setNodeState("a", READY);
+
+        assertThat(cluster().rejection(adopt("a").setActivityId(lease))).contains("the operation was given up");
     }
 
     @Test

@@ -114,7 +114,8 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
         String name = claim.getName();
         Volume volume = volumes.get().find(name);
         if (volume != null && (!VolumeGeneration.appliesTo(volume) || ReplicaData.includes(volume))) {
-            throw new IOException("its volume " + name + " has a driver, a device or a replica; remove that volume");
+            throw new IOException("its volume " + name
+                    + " has a driver, a device or a replica; save any files that it has, and remove that volume");
         }
         List<ContainerRecord> running = users.get().running(name, _ -> true);
         if (!running.isEmpty()) {

@@ -1,13 +1,13 @@
 package io.skep.task;
 
-import io.skep.engine.record.CreateVolume;
-import io.skep.common.EngineException;
-import io.skep.linux.DiskSync;
-import io.skep.common.Times;
 import com.google.protobuf.Timestamp;
+import io.skep.common.EngineException;
+import io.skep.common.Times;
 import io.skep.engine.copy.StandbyCopy;
+import io.skep.engine.record.CreateVolume;
 import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.Volumes;
+import io.skep.linux.DiskSync;
 import io.skep.wire.KeptFiles;
 import io.skep.wire.PeriodicReport;
 import io.skep.wire.StandbyRecord.Emptied;
@@ -71,7 +71,8 @@ final class EmptiedData {
         stored.put(source, next.clearFilledAt().setWasEmpty(true));
         Path data = createVolume(name, Path.of(root.getDirectory()));
         PathSwap.rename(
-                files, Files.isDirectory(files) ? data : data.resolve(Path.of(source).getFileName()));
+                files,
+                Files.isDirectory(files) ? data : data.resolve(Path.of(source).getFileName()));
         LOG.info("periodic copy: {} was emptied; its former files are in volume {}", ClaimedPaths.title(claim), name);
     }
 
@@ -124,8 +125,8 @@ final class EmptiedData {
                         .setVolume(claim.getName())
                         .setLocation(old.getVolume())
                         .setEmptiedAt(old.getAt())
-                        .setExpiresAt(old.getAt().toBuilder()
-                                .setSeconds(old.getAt().getSeconds() + RETENTION.toSeconds()))
+                        .setExpiresAt(
+                                old.getAt().toBuilder().setSeconds(old.getAt().getSeconds() + RETENTION.toSeconds()))
                         .setLasting(old.getLasting()));
             }
         }

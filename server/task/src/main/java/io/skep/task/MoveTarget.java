@@ -4,6 +4,7 @@ import com.google.common.io.ByteStreams;
 import com.google.common.io.Closer;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.MountLabels;
+import io.skep.common.OldDataAdvice;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.TreeReceiver;
 import io.skep.engine.record.ContainerRecord;
@@ -167,8 +168,8 @@ final class MoveTarget implements VolumeWorker {
             String name = claim.getName();
             if (existing.contains(name)
                     && !operation.getReceive().getReplaceList().contains(name)) {
-                throw new IOException("it already has an unrelated volume " + name
-                        + "; delete that with \"skep volume rm " + name + " --node NODE\", or choose another node");
+                throw new IOException("it already has an unrelated volume " + name + ", which "
+                        + OldDataAdvice.MAY_BE_NEWEST + "; choose another node, or " + OldDataAdvice.DISPOSAL);
             }
             List<ContainerRecord> running = users.get().running(name, _ -> true);
             if (!running.isEmpty()) {

@@ -1,6 +1,5 @@
 package io.skep.task;
 
-import java.util.TreeSet;
 import com.google.protobuf.ByteString;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
@@ -26,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +100,8 @@ final class PeriodicSource implements VolumeWorker {
                 found.stream()
                         .map(claim -> replaced.contains(claim.getHostPath())
                                 ? claim.toBuilder()
-                                        .setExpectedPath(leases.lastSent(claim.getName()).getExpectedPath())
+                                        .setExpectedPath(
+                                                leases.lastSent(claim.getName()).getExpectedPath())
                                         .build()
                                 : claim)
                         .toList());
@@ -126,7 +127,9 @@ final class PeriodicSource implements VolumeWorker {
         return Files.exists(path) ? path : Files.setAttribute(Files.createDirectories(path), "unix:mode", 0755);
     }
 
-    /** Returns the identity of a host path. Unlike a task, a pass also notices a new directory that the app has filled. */
+    /**
+     * Returns the identity of a host path. Unlike a task, a pass also notices a new directory that the app has filled.
+     */
     private HostPathState requirePath(VolumeClaim claim) throws IOException, InterruptedException {
         boolean accepted = order.getMayBeEmptyList().contains(claim.getName());
         if (accepted) {

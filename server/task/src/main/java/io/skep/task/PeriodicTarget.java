@@ -1,8 +1,8 @@
 package io.skep.task;
 
-import io.skep.common.SpaceShortageException;
 import com.google.common.io.ByteStreams;
 import io.skep.agent.exec.VolumeOperator;
+import io.skep.common.SpaceShortageException;
 import io.skep.common.Times;
 import io.skep.engine.copy.StandbyCopy;
 import io.skep.engine.copy.TreeSize;
@@ -82,8 +82,8 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
             changed = copy.receive(
                     roots.keySet(),
                     () -> requireCurrent(stored),
-                    (name, files, bytes) ->
-                            emptied.keep(stored, Objects.requireNonNull(roots.get(name)), order.getAsOf(), files, bytes),
+                    (name, files, bytes) -> emptied.keep(
+                            stored, Objects.requireNonNull(roots.get(name)), order.getAsOf(), files, bytes),
                     in,
                     out);
         } catch (SpaceShortageException e) {
@@ -102,7 +102,9 @@ final class PeriodicTarget implements PeriodicWorkers.CopyWork {
                 stored.remove(each.getKey());
                 continue;
             }
-            stored.put(each.getKey(), stored.record().getRootsOrThrow(each.getKey()).toBuilder().clearSeed());
+            stored.put(
+                    each.getKey(),
+                    stored.record().getRootsOrThrow(each.getKey()).toBuilder().clearSeed());
             emptied.afterPass(stored, claim, order.getAsOf(), report);
             if (changed) {
                 label(

@@ -144,7 +144,9 @@ final class SourceLeases implements AutoCloseable {
                     .filter(claim -> known.containsSources(claim.getName()))
                     .forEach(claim -> next.putSources(
                             claim.getName(),
-                            source(known, claim.getName()).toBuilder().setClaim(claim).build()));
+                            source(known, claim.getName()).toBuilder()
+                                    .setClaim(claim)
+                                    .build()));
             return next.build();
         });
     }

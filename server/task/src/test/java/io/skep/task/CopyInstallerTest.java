@@ -3,7 +3,6 @@ package io.skep.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.time.Instant;
 import com.google.protobuf.ByteString;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerTransport;
@@ -32,6 +31,7 @@ import java.nio.channels.Pipe;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -311,7 +311,10 @@ final class CopyInstallerTest implements VolumeOperator.Context {
 
     /** Runs a pass that the leader has ordered some time after the start of the history. */
     private void passAt(Duration offset) throws Exception {
-        operation.getPeriodicBuilder().getAsOfBuilder().setSeconds(start.plus(offset).getEpochSecond());
+        operation
+                .getPeriodicBuilder()
+                .getAsOfBuilder()
+                .setSeconds(start.plus(offset).getEpochSecond());
         pass();
     }
 
@@ -338,7 +341,15 @@ final class CopyInstallerTest implements VolumeOperator.Context {
                 try (InputStream responses = Channels.newInputStream(back.source());
                         OutputStream data = Channels.newOutputStream(there.sink())) {
                     return new CopyRefresher(root.resolve("manifests"), InstantSource.system())
-                            .pass(sources, Set.of(), Set.of(), ByteString.EMPTY, () -> () -> {}, _ -> {}, responses, data);
+                            .pass(
+                                    sources,
+                                    Set.of(),
+                                    Set.of(),
+                                    ByteString.EMPTY,
+                                    () -> () -> {},
+                                    _ -> {},
+                                    responses,
+                                    data);
                 }
             });
             new PeriodicTarget(

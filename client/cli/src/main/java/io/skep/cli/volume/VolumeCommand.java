@@ -6,6 +6,7 @@ import io.skep.apitypes.RouteCall;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.transfer.TransferConnection;
+import io.skep.common.OldDataAdvice;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine;
@@ -77,8 +78,8 @@ public final class VolumeCommand implements Runnable {
         for (String node : nodes) {
             terminal.out()
                     .println("Node " + printable(node)
-                            + " keeps the old data, which no task uses. Delete it with: skep volume rm " + name
-                            + " --node " + printable(node));
+                            + " keeps the old data, which no task uses. To return to it, run: "
+                            + OldDataAdvice.adoptCommand(name, printable(node)));
         }
     }
 }

@@ -11,6 +11,7 @@ import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.transfer.DirectoryUpload;
 import io.skep.cli.transfer.TransferConnection;
+import io.skep.common.OldDataAdvice;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -104,7 +105,7 @@ final class VolumeImportCommand implements Callable<Integer> {
                         + ".");
         String replaced = printable(result.replaced());
         if (!replaced.isEmpty()) {
-            terminal.out().println("Its old data is kept. Delete it with: skep volume rm " + replaced);
+            terminal.out().println(OldDataAdvice.keptIn(replaced));
         }
         VolumeCommand.printStaleCopies(terminal, name, result.staleCopies());
         return CommandLine.ExitCode.OK;

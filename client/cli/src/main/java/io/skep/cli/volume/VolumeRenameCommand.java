@@ -7,6 +7,7 @@ import io.skep.apitypes.volume.StartedRename;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.common.OldDataAdvice;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -59,8 +60,7 @@ final class VolumeRenameCommand implements Callable<Integer> {
                                 || each.phase() == RenameDetails.Phase.FAILED
                                 || each.nodeDown()));
         if (!rename.replaced().isEmpty()) {
-            terminal.out()
-                    .println("The old data of " + to + " is kept. Delete it with: skep volume rm " + rename.replaced());
+            terminal.out().println(OldDataAdvice.keptIn(printable(rename.replaced())));
         }
         switch (rename.phase()) {
             case COMPLETED -> printResult(rename, started.hasBackups());

@@ -75,9 +75,7 @@ final class VolumeReplicateCommand implements Callable<Integer> {
     @Option(names = "--now", description = "Refresh their periodic copies now")
     private boolean now;
 
-    @Option(
-            names = "--accept-empty",
-            description = "Like --now, but keep no old data of files that you have deleted")
+    @Option(names = "--accept-empty", description = "Like --now, but keep no old data of files that you have deleted")
     private boolean acceptEmpty;
 
     @Option(names = "--forget-kept", description = "Stop reporting the files that a failover has kept; deletes none")

@@ -7,6 +7,7 @@ import io.skep.apitypes.stack.StackDeployment;
 import io.skep.apitypes.stack.StackDeployment.Phase;
 import io.skep.apitypes.stack.StackRollbackRequest;
 import io.skep.common.JsonView;
+import io.skep.common.OldDataAdvice;
 import io.skep.common.UpdatedImages;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
@@ -107,7 +108,7 @@ public final class StackRollback {
             return update;
         }
         StackDeployment ended = watch(update).awaitSuccess();
-        ended.keptVolumes().forEach(name -> progress.accept("To delete the old data, run: skep volume rm " + name));
+        ended.keptVolumes().forEach(name -> progress.accept(OldDataAdvice.keptIn(name)));
         return ended;
     }
 

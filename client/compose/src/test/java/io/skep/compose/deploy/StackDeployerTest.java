@@ -488,7 +488,7 @@ class StackDeployerTest {
         assertThat(lines)
                 .containsExactly(
                         "Returning to the state before the update of 2026-01-02T03:04:05Z",
-                        "To delete the old data, run: skep volume rm app_db-old");
+                        "The replaced data is kept in volume app_db-old. To get its files, run: skep volume export app_db-old DIRECTORY");
 
         ends("succeeded", "RestartError: web exited");
         assertThatExceptionOfType(SafeUpdateFailedException.class)

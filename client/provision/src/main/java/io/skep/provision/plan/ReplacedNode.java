@@ -40,8 +40,8 @@ public record ReplacedNode(ClusterNode node, List<String> volumes) {
         String name = volumes.size() == 1 ? ShellWords.quote(volumes.getFirst()) : "NAME";
         return "its former node " + node.id() + " is kept, because it owns the volumes " + String.join(", ", volumes)
                 + ", whose tasks wait. Once the host has joined, choose for each volume, and apply again:"
-                + "\nrestore a backup, if it has one: skep volume restore " + name + " --to " + successorId
                 + "\nuse data that is still on the host: skep volume adopt " + name + " --node " + successorId
+                + "\notherwise restore a backup, if it has one: skep volume restore " + name + " --to " + successorId
                 + "\nstart empty: skep volume release " + name;
     }
 }

@@ -6,6 +6,7 @@ import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.MountLabels;
+import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
 import io.skep.control.model.ConvertedBinds;
 import io.skep.control.volume.BackupMounts;
@@ -183,7 +184,9 @@ public final class DataFindings {
                 nodeId,
                 "node " + name + " has a second copy, which no task uses",
                 useCopy(source, service, name),
-                remove(source, " --node " + ShellWords.quote(name)));
+                isHostPath(source)
+                        ? remove(source, " --node " + ShellWords.quote(name))
+                        : new Hint("it " + OldDataAdvice.MAY_BE_NEWEST + "; " + OldDataAdvice.DISPOSAL, ""));
     }
 
     private void addUnused(String source) {
@@ -251,13 +254,17 @@ public final class DataFindings {
                 : (nodes.size() == 1 ? "node " : "nodes ") + String.join(", ", nodes);
     }
 
-    private Hint remove(String source, String options) {
+    private boolean isHostPath(String source) {
         VolumeRecord volume = state.volumes().get(source);
+        return DataRecords.isHostPath(source)
+                || (volume != null && !volume.getHostPath().isEmpty());
+    }
+
+    private Hint remove(String source, String options) {
         return new Hint(
-                DataRecords.isHostPath(source)
-                                || (volume != null && !volume.getHostPath().isEmpty())
+                isHostPath(source)
                         ? "or forget it, which keeps the files"
-                        : "or delete it",
+                        : "only if you no longer need its data: delete it for good",
                 "skep volume rm " + ShellWords.quote(source) + options);
     }
 

@@ -7,7 +7,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.common.ByteSizes;
-import io.skep.common.ShellWords;
+import io.skep.common.OldDataAdvice;
 import io.skep.control.volume.DataArchitecture;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
@@ -160,8 +160,10 @@ public final class ReplicaFindings {
                         volume,
                         "node " + node + " keeps a replica with old data, which no task uses",
                         new Hint(
-                                "delete it, unless it has writes that you need",
-                                "skep volume rm " + volume.getName() + " --node " + ShellWords.quote(node)))
+                                "it " + OldDataAdvice.MAY_BE_NEWEST
+                                        + "; to return to it, without the writes made since",
+                                OldDataAdvice.adoptCommand(volume.getName(), node)),
+                        new Hint(OldDataAdvice.DISPOSAL, ""))
                 .withKey("replica " + replica.getNodeId());
     }
 

@@ -1,14 +1,14 @@
 package io.skep.control.verdict;
 
-import io.skep.control.model.ProtoTimes;
-import java.time.temporal.ChronoUnit;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
 import io.skep.control.model.Nodes;
+import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StandbyDuties;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.volume.PeriodicCopies;
@@ -26,6 +26,7 @@ import io.skep.wire.Service;
 import io.skep.wire.StandbyCheck;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -197,10 +198,23 @@ public final class ProtectionFindings {
                                     + (PeriodicCopies.awaitsReplica(volume, copy)
                                             ? " until its replica is in sync"
                                             : ""),
-                            new Hint(
-                                    "delete it, unless it has files that you need",
-                                    "skep volume rm " + name + " --node " + ShellWords.quote(node))));
+                            List.of(),
+                            PeriodicCopies.awaitsReplica(volume, copy)
+                                    ? List.of(new Hint("it is deleted then", ""))
+                                    : List.of(
+                                            new Hint(
+                                                    "it is from " + PeriodicCopies.time(copy) + ", and "
+                                                            + OldDataAdvice.MAY_BE_NEWEST + "; its files are in "
+                                                            + place(volume, copy),
+                                                    ""),
+                                            new Hint(OldDataAdvice.DISPOSAL, ""))));
         }
+    }
+
+    private static String place(VolumeRecord volume, CompleteCopy copy) {
+        String directory = copy.getLocation().getDirectory();
+        return (directory.isEmpty() ? "skep-standby below that node's data root" : directory + "/skep-standby")
+                + (volume.getHostPath().isEmpty() ? "" : ", or beside " + volume.getHostPath());
     }
 
     private void addEmptied(VolumeRecord volume, KeptFiles kept) {
@@ -217,7 +231,9 @@ public final class ProtectionFindings {
                                 + VolumeRecords.nodeName(state, kept.getNodeId()) + " keeps its former files in volume "
                                 + kept.getLocation()
                                 + (expires
-                                        ? " until " + ProtoTimes.instant(kept.getExpiresAt()).truncatedTo(ChronoUnit.SECONDS)
+                                        ? " until "
+                                                + ProtoTimes.instant(kept.getExpiresAt())
+                                                        .truncatedTo(ChronoUnit.SECONDS)
                                         : ""),
                         new Hint("if that was a mistake, get the files back", "skep volume export " + old + " " + old),
                         new Hint(
@@ -240,7 +256,8 @@ public final class ProtectionFindings {
     private void addKept(List<VolumeRecord> volumes) {
         Map<List<Object>, List<Kept>> notices = volumes.stream()
                 .flatMap(volume -> volume.getPeriodic().getKeptList().stream().map(files -> new Kept(volume, files)))
-                .filter(kept -> !kept.files().getLocation().isEmpty() && !kept.files().hasEmptiedAt())
+                .filter(kept ->
+                        !kept.files().getLocation().isEmpty() && !kept.files().hasEmptiedAt())
                 .collect(Collectors.groupingBy(
                         kept -> List.of(subject(kept.volume()), kept.key()), LinkedHashMap::new, Collectors.toList()));
         for (List<Kept> notice : notices.values()) {

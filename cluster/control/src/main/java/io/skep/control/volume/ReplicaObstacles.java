@@ -2,12 +2,12 @@ package io.skep.control.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
-import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
@@ -80,8 +80,8 @@ public final class ReplicaObstacles {
                                 .getId()
                                 .equals(Replicas.pair(volume).getId()))
                 .map(replica -> replica.getAction() == Action.KEEP
-                        ? "it keeps a replica with old data; delete that with \"skep volume rm " + volume.getName()
-                                + " --node " + ShellWords.quote(DisplayFormat.name(node)) + "\""
+                        ? "it keeps a replica with old data, which " + OldDataAdvice.MAY_BE_NEWEST + "; "
+                                + OldDataAdvice.DISPOSAL
                         : "it has yet to delete a replica with old data")
                 .findFirst()
                 .orElse(null);

@@ -1,6 +1,6 @@
 package io.skep.control.volume;
 
-import io.skep.common.ShellWords;
+import io.skep.common.OldDataAdvice;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
@@ -228,9 +228,8 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
                 if (copy.getDeleting()) {
                     return "it is still deleting its old data of volume " + volume.getName() + "; try again shortly";
                 } else if (!copy.hasExpiresAt() && volume.getHostPath().isEmpty()) {
-                    return "it has another copy of volume " + volume.getName() + "; delete that with \"skep volume rm "
-                            + volume.getName() + " --node " + ShellWords.quote(DisplayFormat.name(target))
-                            + "\"";
+                    return "it has another copy of volume " + volume.getName() + ", which "
+                            + OldDataAdvice.MAY_BE_NEWEST + "; choose another node, or " + OldDataAdvice.DISPOSAL;
                 }
             }
         }

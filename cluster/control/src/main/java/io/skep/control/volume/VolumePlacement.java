@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
@@ -224,12 +225,12 @@ public final class VolumePlacement {
             }
             if (VolumeRecords.hasStaleCopy(volume, nodeId)) {
                 String node = VolumeRecords.nodeName(state, nodeId);
-                String arguments = volume.getName() + " --node " + ShellWords.quote(node);
                 return new VolumeObstacle(
                         WaitingReason.VOLUME_STALE_COPY,
-                        "node " + node + " has old data of volume " + volume.getName(),
-                        new Hint("delete it", "skep volume rm " + arguments),
-                        new Hint("use it", "skep volume adopt " + arguments));
+                        "node " + node + " has old data of volume " + volume.getName() + ", which "
+                                + OldDataAdvice.MAY_BE_NEWEST,
+                        new Hint("use it", OldDataAdvice.adoptCommand(volume.getName(), node)),
+                        new Hint(OldDataAdvice.DISPOSAL, ""));
             }
         }
         for (VolumeRecord moved : HostPathMoves.around(state, task)) {

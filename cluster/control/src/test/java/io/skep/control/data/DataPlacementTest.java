@@ -86,8 +86,8 @@ final class DataPlacementTest {
         forceUpdate();
         assertThat(stack.nodes(DB)).isEqualTo(nodes);
         assertThat(stack.findings())
-                .containsExactly("NOTICE " + source + ": node b has a second copy, which no task uses"
-                        + " -> skep volume rm " + source + " --node b");
+                .containsExactly("NOTICE " + source + ": node b has a second copy, which no task uses" + " -> "
+                        + (source.equals(PATH) ? "skep volume rm " + source + " --node b" : ""));
     }
 
     @Test

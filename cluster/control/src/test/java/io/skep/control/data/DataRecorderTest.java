@@ -6,9 +6,11 @@ import static io.skep.control.data.StackCluster.answer;
 import static io.skep.control.data.StackCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Hint;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.TestCluster;
+import io.skep.control.explain.DataFindings;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.DataRecord;
@@ -218,8 +220,12 @@ final class DataRecorderTest {
                 .isNull();
         assertThat(stack.nodes(DB)).containsExactly("b");
         assertThat(stack.findings())
-                .containsExactly("NOTICE shop_data: node " + other + " has a second copy, which no task uses"
-                        + " -> skep volume rm shop_data --node " + other);
+                .containsExactly("NOTICE shop_data: node " + other + " has a second copy, which no task uses -> ");
+        assertThat(DataFindings.of(stack.cluster.state(), stack.cluster.state())
+                        .getFirst()
+                        .hints())
+                .extracting(Hint::command)
+                .containsExactly("skep volume adopt shop_data --node " + other, "");
 
         assertThat(stack.change(UpdateVolume.newBuilder()
                         .setName(VOLUME)

@@ -101,7 +101,13 @@ public final class CopyRefresher {
         Instant start = clock.instant();
         paused = Duration.ZERO;
         RootSender.Pass pass = new RootSender.Pass(
-                new RecordInput(in), new RecordOutput(out), clock, previousStart, mayBeEmpty, replaced, checkpointBytes);
+                new RecordInput(in),
+                new RecordOutput(out),
+                clock,
+                previousStart,
+                mayBeEmpty,
+                replaced,
+                checkpointBytes);
         try (Closer open = Closer.create()) {
             List<RootSender> senders = new ArrayList<>();
             for (Map.Entry<String, Path> root : roots.entrySet()) {

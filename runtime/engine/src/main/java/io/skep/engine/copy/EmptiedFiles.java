@@ -1,11 +1,11 @@
 package io.skep.engine.copy;
 
-import io.skep.linux.OpenFile;
 import com.google.protobuf.ByteString;
 import io.skep.engine.record.TreeChange;
 import io.skep.engine.record.TreeEntry;
 import io.skep.linux.DiskSync;
 import io.skep.linux.FileStatus;
+import io.skep.linux.OpenFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;

@@ -1,6 +1,5 @@
 package io.skep.engine.copy;
 
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import io.skep.common.SpaceShortageException;
 import io.skep.engine.record.RefreshGreeting;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** The standby's side of one pass of a periodic copy. It does not touch the trees before the commit. */
 final class StandbyPass {
@@ -32,7 +32,12 @@ final class StandbyPass {
     private final RecordOutput out;
     private Map<String, StandbyRoot.Inspection> trees = Map.of();
 
-    StandbyPass(StandbyLedger ledger, Set<String> names, StandbyCopy.@Nullable EmptiedKeeper keeper, InputStream in, OutputStream out) {
+    StandbyPass(
+            StandbyLedger ledger,
+            Set<String> names,
+            StandbyCopy.@Nullable EmptiedKeeper keeper,
+            InputStream in,
+            OutputStream out) {
         this.keeper = keeper;
         this.ledger = ledger;
         this.names = names;
@@ -180,7 +185,10 @@ final class StandbyPass {
         TreeWalker.checkInterrupted();
         for (StandbyRoot root : emptied) {
             Objects.requireNonNull(keeper)
-                    .keep(root.name(), tree(root).hasFiles() ? EmptiedFiles.path(root) : null, root.size().bytes());
+                    .keep(
+                            root.name(),
+                            tree(root).hasFiles() ? EmptiedFiles.path(root) : null,
+                            root.size().bytes());
         }
         ledger.save(StandbyCopyRecord.newBuilder()
                 .putAllRoots(roots)

@@ -59,8 +59,8 @@ public final class VolumeHandover {
         Volume volume = create(source, target);
         Path to = data(volume);
         if (ExternalData.includes(source) != ExternalData.includes(volume)) {
-            throw new IOException(
-                    "volume " + target.getName() + " exists on another disk than " + sourceName + "; remove it first");
+            throw new IOException("volume " + target.getName() + " exists on another disk than " + sourceName
+                    + "; choose another name");
         }
         if (Files.isDirectory(to) && !VolumeStaging.isEmpty(to)) {
             // A rename replaces only an empty directory.

@@ -2,7 +2,6 @@ package io.skep.engine.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -25,6 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /** Both sides of a periodic copy, connected by pipes. Each pass starts from what is on disk, as after a restart. */
 final class RefreshPair {
@@ -97,8 +97,8 @@ final class RefreshPair {
                         up,
                         down,
                         failure,
-                        (in, out) -> outcome.set(
-                                refresher.pass(roots, mayBeEmpty, replaced, label, counted, _ -> {}, in, limited(out)))),
+                        (in, out) -> outcome.set(refresher.pass(
+                                roots, mayBeEmpty, replaced, label, counted, _ -> {}, in, limited(out)))),
                 new Side(
                         standbyFault,
                         down,

@@ -320,8 +320,8 @@ final class LocalTransferEndpoints {
         try {
             Files.move(real, kept, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw EngineException.conflict(
-                    "failed to set " + path + " aside: " + e.getMessage() + "; empty it, and export without --replace");
+            throw EngineException.conflict("failed to set " + path + " aside: " + e.getMessage()
+                    + "; move its files elsewhere, and export without --replace");
         }
         DiskSync.directory(kept.resolveSibling("."));
         return kept;

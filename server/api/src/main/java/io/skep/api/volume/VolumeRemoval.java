@@ -155,8 +155,9 @@ final class VolumeRemoval {
             }
             String node = DisplayFormat.name(inventory.node());
             warnings.add("node " + node + " keeps another volume named " + name + " (" + reason
-                    + "); the next deployment uses it, unless you run: skep volume rm " + ShellWords.quote(name)
-                    + " --node " + ShellWords.quote(node));
+                    + "); the next deployment uses it. To see its files, run: skep volume export "
+                    + ShellWords.quote(name)
+                    + " DIRECTORY");
         }
     }
 

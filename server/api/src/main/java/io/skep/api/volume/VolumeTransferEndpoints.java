@@ -17,6 +17,7 @@ import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.apitypes.volume.VolumeExportQuery;
 import io.skep.apitypes.volume.VolumeImportQuery;
 import io.skep.apitypes.volume.VolumeRoutes;
+import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
@@ -241,7 +242,8 @@ final class VolumeTransferEndpoints {
                                     + "; import on its primary, or first run \"skep volume move " + name + " --to "
                                     + holder + "\""
                             : "node " + DisplayFormat.name(node) + " keeps a replica with old data of volume " + name
-                                    + "; delete that with \"skep volume rm " + name + " --node " + holder + "\"");
+                                    + ", which " + OldDataAdvice.MAY_BE_NEWEST + "; import on another node, or "
+                                    + OldDataAdvice.DISPOSAL);
         }
     }
 

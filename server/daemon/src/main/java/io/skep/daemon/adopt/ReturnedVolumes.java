@@ -94,8 +94,9 @@ final class ReturnedVolumes {
                         "DriverOpts", options,
                         "Labels", handover.labels()));
         if (DockerDataCopy.isLocal(volume) && !created.texts("Options").equals(options)) {
-            throw new IOException("Docker has a volume " + handover.target()
-                    + " with other driver options; remove it with" + " the docker CLI, and run the command again");
+            throw new IOException(
+                    "Docker has a volume " + handover.target()
+                            + " with other driver options; save any files that it has, remove it with the docker CLI, and run the command again");
         }
         return moves(volume)
                 ? Optional.of(new DataMove(source, Path.of(created.text("Mountpoint"))))

@@ -74,7 +74,10 @@ class StandaloneContainersTest {
                 .expect();
         manager.skep("stack", "rm", "notes").expect();
         assertThat(manager.skep("volume", "rm", "notes_data").err())
-                .contains("it is not empty", "skep volume rm notes_data --node " + manager.name());
+                .contains("it is not empty", "skep volume export notes_data DIRECTORY");
+        Path saved = lab.state().resolve("namesake");
+        manager.skep("volume", "export", "notes_data", saved.toString()).expect();
+        assertThat(saved.resolve("file")).exists();
         manager.skep("volume", "rm", "notes_data", "--node", manager.name()).expect();
     }
 

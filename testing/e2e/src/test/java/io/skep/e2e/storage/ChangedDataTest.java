@@ -62,7 +62,7 @@ class ChangedDataTest {
         Shell.Result deploy = stack("deploy", file);
         assertThat(deploy.expect() + deploy.err()).containsOnlyOnce(rename);
         assertThat(rows("shop_db")).isEqualTo("empty");
-        assertThat(follow(deploy.err())).contains("skep volume rm shop_two.replaced-");
+        assertThat(follow(deploy.err())).contains("skep volume export shop_two.replaced-");
         awaitRows("shop_db");
         assertThat(manager.skep("volume", "ls").expect())
                 .contains("shop_two.replaced-")

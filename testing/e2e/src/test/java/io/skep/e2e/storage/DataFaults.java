@@ -1,5 +1,6 @@
 package io.skep.e2e.storage;
 
+import io.skep.common.OldDataAdvice;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
@@ -171,8 +172,8 @@ final class DataFaults {
         String[] move = Stream.concat(
                         Stream.of("volume", "move", LedgerCluster.VOLUME, "--to", target.name()), Stream.of(flags))
                 .toArray(String[]::new);
-        // A restore leaves copies that block later moves. Following the hint must lose no row.
-        if (operate(move).contains("skep volume rm")) {
+        // A restore leaves copies that block later moves. Deleting one must lose no row.
+        if (operate(move).contains(OldDataAdvice.DISPOSAL)) {
             var _ = operate("volume", "rm", LedgerCluster.VOLUME, "--node", target.name());
             var _ = operate(move);
         }

@@ -133,12 +133,15 @@ public final class PeriodicCommands {
     }
 
     private static void acceptEmpty(Transaction transaction, Instant now, VolumeRecord named, PeriodicSet set) {
-        boolean refused = set.volumes().stream().anyMatch(volume -> volume.getPeriodic().getEmptied());
+        boolean refused =
+                set.volumes().stream().anyMatch(volume -> volume.getPeriodic().getEmptied());
         set.edit(
                 transaction,
                 (volume, next) -> next.clearPass()
                         .setEmptyAccepted(next.getEmptyAccepted()
-                                || (refused ? next.getEmptied() : volume.getName().equals(named.getName()))));
+                                || (refused
+                                        ? next.getEmptied()
+                                        : volume.getName().equals(named.getName()))));
         copyNow(transaction, now, set.in(transaction.state()));
     }
 

@@ -29,7 +29,8 @@ final class PeriodicMembership {
                 transaction, PeriodicCopies.with(departed ? Holds.release(volume, set.getId()) : volume, next -> {
                     if (volume.getReplication().getRemoving()) {
                         next.clearCopy().clearAbandoned().clearKept().clearHomeId();
-                    } else if (departed && next.hasCopy() && !wasMoved(volume)) {
+                    } else if (next.hasCopy()
+                            && (departed ? !wasMoved(volume) : next.getEmptied() && !PeriodicCopies.isActive(volume))) {
                         next.addAbandoned(next.getCopy()).clearCopy();
                     } else if (!PeriodicCopies.isActive(volume)) {
                         keepUntilInSync(state, volume, next);

@@ -1,8 +1,6 @@
 package io.skep.control.volume.replica;
 
 import io.skep.common.ControlCharacters;
-import io.skep.wire.PeriodicState;
-import java.util.stream.Collectors;
 import io.skep.common.HumanDuration;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
@@ -25,6 +23,7 @@ import io.skep.wire.CopyLocation;
 import io.skep.wire.KeptFiles;
 import io.skep.wire.PeriodicPass;
 import io.skep.wire.PeriodicSetState;
+import io.skep.wire.PeriodicState;
 import io.skep.wire.PeriodicTakeover;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeProgress;
@@ -37,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -288,7 +288,9 @@ final class PeriodicPasses {
             List<KeptFiles.Builder> kept = PeriodicOperations.kept(volume, report);
 
             PeriodicCopies.put(transaction, PeriodicCopies.with(withoutUsedUp(volume, target, report), next -> {
-                if (next.hasCopy() && isFirst.test(volume) && report.getPeriodic().getWasEmptied()) {
+                if (next.hasCopy()
+                        && isFirst.test(volume)
+                        && report.getPeriodic().getWasEmptied()) {
                     // The new standby never had the files that have vanished.
                     next.addAbandoned(next.getCopy());
                 }

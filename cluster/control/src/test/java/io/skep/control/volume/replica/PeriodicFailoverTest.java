@@ -257,7 +257,8 @@ final class PeriodicFailoverTest {
         nodes.settle();
         assertThat(nodes.volume("photos").getMove().getError()).contains("turned off meanwhile");
         assertThat(nodes.rejection("photos", change -> change.setFailBack(true)))
-                .contains("it has another copy");
+                .contains("it has another copy")
+                .doesNotContain("volume rm");
         assertThat(nodes.volume("photos").getStaleCopiesList()).hasSize(1).noneMatch(StaleCopy::hasExpiresAt);
     }
 

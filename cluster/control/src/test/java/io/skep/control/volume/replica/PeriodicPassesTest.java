@@ -2,21 +2,21 @@ package io.skep.control.volume.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.apitypes.finding.Finding;
-import io.skep.control.verdict.ProtectionFindings;
-import io.skep.wire.VolumeReport;
-import io.skep.wire.KeptFiles;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.activity.ActivityLeases;
+import io.skep.control.explain.DataFindings;
 import io.skep.control.scheduler.NodeFit;
+import io.skep.control.verdict.ProtectionFindings;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
 import io.skep.wire.CompleteCopy;
 import io.skep.wire.CopyLocation;
+import io.skep.wire.KeptFiles;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.PeriodicOrder.Role;
@@ -26,7 +26,9 @@ import io.skep.wire.UpdateVolume;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReport;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -123,7 +125,8 @@ final class PeriodicPassesTest {
         completeWith(wipe);
         assertThat(findings()).singleElement().satisfies(finding -> {
             assertThat(finding.severity()).isEqualTo(Severity.WARNING);
-            assertThat(finding.message()).contains("node host-b keeps its former files in volume photos.replaced-1 until");
+            assertThat(finding.message())
+                    .contains("node host-b keeps its former files in volume photos.replaced-1 until");
         });
 
         nodes.cluster.advance(Duration.ofMinutes(15));
@@ -133,7 +136,9 @@ final class PeriodicPassesTest {
         nodes.run("photos", change -> change.setForgetKept(true));
         nodes.cluster.advance(Duration.ofMinutes(15));
         completeWith(wipe, emptiedNow("photos.replaced-2"));
-        assertThat(findings()).singleElement().matches(finding -> finding.message().contains("replaced-2"));
+        assertThat(findings())
+                .singleElement()
+                .matches(finding -> finding.message().contains("replaced-2"));
 
         nodes.cluster.advance(Duration.ofMinutes(15));
         completeWith();
@@ -149,6 +154,38 @@ final class PeriodicPassesTest {
 
         assertThat(nodes.operations(Role.DELETE)).isEmpty();
         assertThat(findings()).isNotEmpty().allMatch(finding -> finding.code() == FindingCode.PERIODIC_COPY_UNUSED);
+    }
+
+    @Test
+    void noHintDeletesTheCopiesThatOlderDataHasReplaced() {
+        protect(PeriodicCluster.manual());
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settle();
+        List.of("data", "photos")
+                .forEach(name -> assertThat(nodes.update(
+                                name, update -> update.getAdoptBuilder().setNodeId("c")))
+                        .isNull());
+        nodes.cluster.setNodeState("a", NodeStatus.State.READY);
+        nodes.settle();
+
+        List<Finding> all = new ArrayList<>(findings());
+        all.addAll(DataFindings.of(nodes.cluster.state(), nodes.cluster.state()));
+        assertThat(all).extracting(Finding::code).contains(FindingCode.PERIODIC_COPY_UNUSED);
+        assertThat(all.stream().flatMap(finding -> finding.hints().stream()))
+                .noneMatch(hint -> hint.command().startsWith("skep volume rm data"))
+                .anyMatch(hint -> hint.text().contains("no other copy has; its files are in skep-standby"));
+    }
+
+    @Test
+    void turningCopiesOffKeepsTheLastCopyOfMissingData() {
+        protect(PeriodicCluster.manual());
+        nodes.cluster.advance(Duration.ofMinutes(15));
+        nodes.fail(Role.SEND, "it is missing", "photos");
+
+        List.of("data", "photos").forEach(name -> nodes.run(name, change -> change.setDisable(true)));
+
+        assertThat(nodes.operations(Role.DELETE)).isEmpty();
+        assertThat(findings()).extracting(Finding::code).containsExactly(FindingCode.PERIODIC_COPY_UNUSED);
     }
 
     private KeptFiles emptiedNow(String location) {

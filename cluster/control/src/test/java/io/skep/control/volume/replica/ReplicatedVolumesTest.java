@@ -6,9 +6,7 @@ import static io.skep.wire.NodeStatus.State.DOWN;
 import static io.skep.wire.NodeStatus.State.READY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.wire.NodeStatus;
-import io.skep.wire.ActivityLease;
-import io.skep.wire.VolumeReplication;
+import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
@@ -24,11 +22,13 @@ import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
+import io.skep.wire.ActivityLease;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.ChangeActivity;
 import io.skep.wire.Command;
 import io.skep.wire.MoveVolume;
 import io.skep.wire.NodeSpec.Availability;
+import io.skep.wire.NodeStatus;
 import io.skep.wire.Notification;
 import io.skep.wire.NotificationChannel;
 import io.skep.wire.ReplicaOrder.Role;
@@ -42,6 +42,7 @@ import io.skep.wire.VolumeBackup;
 import io.skep.wire.VolumeMove.Phase;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeRecord;
+import io.skep.wire.VolumeReplication;
 import io.skep.wire.VolumeReport.State;
 import java.time.Duration;
 import java.util.List;
@@ -360,6 +361,11 @@ final class ReplicatedVolumesTest {
         assertThat(nodes.roles("data")).isEqualTo("b IN_SYNC c");
         assertThat(findings())
                 .containsExactly("NOTICE data node host-a keeps a replica with old data, which no task uses");
+        assertThat(ReplicaFindings.of(cluster().state(), cluster().state())
+                        .getFirst()
+                        .hints())
+                .extracting(Hint::command)
+                .containsExactly("skep volume adopt data --node host-a", "");
 
         nodes.run(change(
                 "data",

@@ -35,6 +35,7 @@ import io.skep.wire.Access;
 import io.skep.wire.Cluster;
 import io.skep.wire.FloatingAddressReport;
 import io.skep.wire.Peer;
+import io.skep.wire.StackClaims;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.SecureRandom;
@@ -150,6 +151,10 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             switch (directory.credentials().load(null)) {
                 case Stored.Absent nothing -> {
                     stopProxy();
+                    if (settings.executor() != null) {
+                        // The swarm's directory may have been deleted or retired while no daemon ran.
+                        settings.executor().setStackClaims(StackClaims.getDefaultInstance());
+                    }
                     phase = new Phase.Inactive("");
                 }
                 case Stored.Locked locked -> {

@@ -509,6 +509,7 @@ final class RunningNode implements AutoCloseable {
                 HostReport.checkSubnets(message.getNode(), settings.conditions());
                 if (settings.executor() != null) {
                     settings.executor().setStandbyDuties(message.getNode().getStandbyDutiesList());
+                    settings.executor().setStackClaims(message.getStackClaims());
                 }
             }
             registry.updateSettings(message.getRegistry());

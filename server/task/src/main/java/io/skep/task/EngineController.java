@@ -12,6 +12,7 @@ import io.skep.common.Times;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.engine.gate.StartRefusal;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.CreateContainer;
@@ -399,8 +400,8 @@ final class EngineController implements TaskController {
             executor.volumes().mark(task);
             cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
             writeTrees(cancellation, _ -> executor.trees().beforeStart(task, found));
-            try (var _ = executor.volumes().admit(found);
-                    var _ = executor.containers().startLimit().acquire()) {
+            executor.volumes().requireAdmissible(found);
+            try (var _ = executor.containers().startLimit().acquire()) {
                 cancellation.check();
                 executor.files().write(task, executor.node());
                 executor.networkConfigurer().apply();
@@ -408,7 +409,11 @@ final class EngineController implements TaskController {
                 launch(found);
                 executor.sourceLeases().afterStart();
             } catch (EngineException e) {
-                // The provider may have stopped since the check.
+                // Another writer may have started since the checks, and the provider may have stopped.
+                StartRefusal refusal = StartRefusal.causing(e);
+                if (refusal != null) {
+                    throw TaskVolumes.waiting(refusal);
+                }
                 TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
                 throw e;
             }

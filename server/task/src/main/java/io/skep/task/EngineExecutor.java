@@ -20,6 +20,7 @@ import io.skep.engine.container.Containers;
 import io.skep.engine.container.LiveContainers;
 import io.skep.engine.device.DeviceInventory;
 import io.skep.engine.device.DeviceMonitor;
+import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.ContainerStatus;
@@ -37,6 +38,7 @@ import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.Secret;
+import io.skep.wire.StackClaims;
 import io.skep.wire.StandbyCheck;
 import io.skep.wire.StandbyDuty;
 import io.skep.wire.Task;
@@ -48,6 +50,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -73,6 +76,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final TaskNetworks networks;
     private final TaskVolumes volumes;
     private final TaskTrees trees;
+    private final StackClaimStore stackClaims;
     private final EngineVolumeOperator volumeOperator;
     private final EngineReplicas replicas;
     private final BackupPauses backupPauses;
@@ -178,6 +182,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.networkConfigurer = new NodeNetworkConfigurer(networks, attachments);
         this.volumes = new TaskVolumes(volumes, this::containers);
         this.trees = trees;
+        this.stackClaims = new StackClaimStore(Objects.requireNonNull(volumesDirectory.getParent()));
         this.backupPauses = volumeJobs.pauses();
         this.sharedVolumes = new SharedVolumeAccess(fences);
         this.replicas = new EngineReplicas(volumesDirectory, execRoot, volumes, containers);
@@ -257,6 +262,11 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     @Override
     public List<String> composeProjects() {
         return composeContainers.projects();
+    }
+
+    @Override
+    public void setStackClaims(StackClaims claims) {
+        stackClaims.replace(claims);
     }
 
     @Override
@@ -551,6 +561,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     @Override
     public void removeAll() throws IOException, InterruptedException {
+        stackClaims.replace(StackClaims.getDefaultInstance());
         for (Container container : containers().all()) {
             String taskId = container.record().getConfig().getLabelsMap().get(TaskContainer.LABEL_TASK);
             if (taskId != null) {

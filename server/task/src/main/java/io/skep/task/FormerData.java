@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.common.EngineException;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.TreeSize;
+import io.skep.engine.gate.DatabaseKind;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.HostPath;

@@ -9,6 +9,7 @@ import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.engine.gate.StartRefusal;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.HostConfig;
@@ -27,12 +28,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,17 +45,11 @@ final class TaskVolumes {
 
     private final Supplier<Volumes> volumes;
     private final Supplier<Containers> containers;
-    private final WriterAdmission writers;
     private final DockerEngineVolumes dockerVolumes = new DockerEngineVolumes(Path.of("/"));
 
     TaskVolumes(Supplier<Volumes> volumes, Supplier<Containers> containers) {
         this.containers = containers;
         this.volumes = volumes;
-        this.writers = new WriterAdmission(
-                () -> containers.get().all().stream().map(Container::record).toList(), name -> {
-                    Volume volume = find(name);
-                    return volume == null ? Map.of() : volume.getLabelsMap();
-                });
     }
 
     /**
@@ -64,7 +59,11 @@ final class TaskVolumes {
     Container createContainer(Task task, CreateContainer request, Function<CreateContainer, Container> create)
             throws InterruptedException {
         Container container = create.apply(request);
-        Set<String> occupied = task.hasOneOff() ? writers.occupied(container.record()) : Set.of();
+        Set<String> occupied = task.hasOneOff()
+                ? containers.get().startRefusals(container).stream()
+                        .map(StartRefusal::destination)
+                        .collect(Collectors.toSet())
+                : Set.of();
         if (occupied.isEmpty()) {
             return container;
         }
@@ -76,9 +75,20 @@ final class TaskVolumes {
         return create.apply(reader.build());
     }
 
-    /** See {@link WriterAdmission#admit}. */
-    WriterAdmission.Permit admit(Container container) throws TaskFailure {
-        return writers.admit(container.record());
+    /** Lets a task wait while the engine would refuse it. A start that is refused leaves an error in the container. */
+    void requireAdmissible(Container container) throws TaskFailure {
+        List<StartRefusal> refusals = containers.get().startRefusals(container);
+        if (!refusals.isEmpty()) {
+            throw waiting(refusals.getFirst());
+        }
+    }
+
+    static TaskFailure waiting(StartRefusal refusal) {
+        return TaskFailure.waiting(
+                refusal.reason() == StartRefusal.Reason.PREDECESSOR
+                        ? WaitingReason.PREDECESSOR_WRITES
+                        : WaitingReason.OTHER_WRITER,
+                "waits: " + refusal.getMessage());
     }
 
     /**

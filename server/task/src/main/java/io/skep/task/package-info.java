@@ -15,7 +15,6 @@
  *   <li>{@link TaskObserver}, {@link TaskCheck}, {@link QueueWatch}, {@link ReachabilityFilter}: checks, repairs and
  *       reports the reachability of running tasks.
  *   <li>{@link StorageWatch}: reports the mounts that take no writes.
- *   <li>{@link WriterAdmission}, {@link DatabaseKind}: one database server per data directory.
  * </ul>
  */
 @NullMarked

@@ -7,6 +7,7 @@ import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeDevices;
 import io.skep.wire.PluginDescription;
 import io.skep.wire.Secret;
+import io.skep.wire.StackClaims;
 import io.skep.wire.StandbyCheck;
 import io.skep.wire.StandbyDuty;
 import io.skep.wire.Task;
@@ -39,6 +40,9 @@ public interface TaskExecutor {
     default List<String> composeProjects() {
         return List.of();
     }
+
+    /** Replaces the data that Docker Compose must leave to stacks. A change is written to disk. */
+    default void setStackClaims(StackClaims claims) {}
 
     /** Replaces the services that this node has to be ready to start. */
     default void setStandbyDuties(List<StandbyDuty> duties) {}

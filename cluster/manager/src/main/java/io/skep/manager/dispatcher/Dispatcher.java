@@ -126,6 +126,7 @@ public final class Dispatcher implements AutoCloseable {
     private final ProxyConfigs proxyConfigs = new ProxyConfigs();
     private final ProbePlans probePlans = new ProbePlans();
     private final WindowsNodes windowsNodes = new WindowsNodes();
+    private final NodeClaims nodeClaims = new NodeClaims();
     private volatile boolean closed;
 
     // Guarded by this: the timer of the next check for expired sessions.
@@ -189,8 +190,8 @@ public final class Dispatcher implements AutoCloseable {
             if (known != null && known.session.id().equals(sessionId)) {
                 return known;
             }
-            NodeSession made =
-                    new NodeSession(nodeId, ids.nextId(), managers, proxyConfigs, probePlans, windowsNodes, ports);
+            NodeSession made = new NodeSession(
+                    nodeId, ids.nextId(), managers, proxyConfigs, probePlans, windowsNodes, nodeClaims, ports);
             made.setDeadline(deadline(made, period(made)));
             if (known != null) {
                 ended[0] = known.session;
@@ -421,6 +422,7 @@ public final class Dispatcher implements AutoCloseable {
     /** Called by the consensus for each commit. */
     public void committed(Commit commit) {
         boolean windowsChanged = windowsNodes.committed(commit);
+        boolean claimsChanged = nodeClaims.committed(commit);
         if (byNode.isEmpty()) {
             return;
         }
@@ -472,7 +474,7 @@ public final class Dispatcher implements AutoCloseable {
         StackIsolation.affectedBy(commit).forEach(task -> gather(task, task.getId(), touched));
         ExpectedPaths.affectedBy(commit).forEach(task -> gather(task, task.getId(), touched));
         touched.forEach(NodeSession::markTasksChanged);
-        if (windowsChanged || ProxyConfigs.isAffectedBy(commit) || probePlans.isAffectedBy(commit)) {
+        if (windowsChanged || claimsChanged || ProxyConfigs.isAffectedBy(commit) || probePlans.isAffectedBy(commit)) {
             byNode.values().forEach(entry -> entry.session.markChanged());
         } else if (names) {
             byNode.values().forEach(entry -> entry.session.markNamesChanged());

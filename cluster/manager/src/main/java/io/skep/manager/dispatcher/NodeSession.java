@@ -16,6 +16,7 @@ import io.skep.wire.Node;
 import io.skep.wire.ProbePlan;
 import io.skep.wire.ProxyConfig;
 import io.skep.wire.SessionMessage;
+import io.skep.wire.StackClaims;
 import io.skep.wire.WeightedPeer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -42,6 +43,7 @@ public final class NodeSession {
     private final ProxyConfigs proxyConfigs;
     private final ProbePlans probePlans;
     private final WindowsNodes windowsNodes;
+    private final NodeClaims nodeClaims;
     private final ManagerEnvironment ports;
     private final CoalescingTask messages;
 
@@ -61,6 +63,7 @@ public final class NodeSession {
             ProxyConfigs proxyConfigs,
             ProbePlans probePlans,
             WindowsNodes windowsNodes,
+            NodeClaims nodeClaims,
             ManagerEnvironment ports) {
         this.nodeId = nodeId;
         this.id = id;
@@ -68,6 +71,7 @@ public final class NodeSession {
         this.proxyConfigs = proxyConfigs;
         this.probePlans = probePlans;
         this.windowsNodes = windowsNodes;
+        this.nodeClaims = nodeClaims;
         this.ports = ports;
         this.messages = new CoalescingTask(ports, Duration.ZERO, this::sendMessage);
     }
@@ -264,6 +268,10 @@ public final class NodeSession {
         ProbePlan probes = probePlans.of(state, nodeId);
         if (probes != null) {
             told.setProbes(probes);
+        }
+        StackClaims claims = nodeClaims.on(ports.store(), nodeId);
+        if (claims.getClaimsCount() > 0 && NodeCapabilities.isSkep(node)) {
+            told.setStackClaims(claims);
         }
         SessionMessage message = told.build();
         ProxyConfig proxy = proxyConfigs.of(state, node);

@@ -13,6 +13,8 @@ import io.skep.containerd.tasktypes.Process;
 import io.skep.containerd.tasktypes.Status;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.MountedRoot;
+import io.skep.engine.gate.StartGate;
+import io.skep.engine.gate.StartRefusal;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
@@ -76,6 +78,7 @@ public final class Container implements CommitSource {
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
     private final ContainerContext context;
+    private final StartGate gate;
     private final ContainerdTasks tasks;
     private final ContainerLog log;
     private final Consumer<Container> onRemoved;
@@ -105,8 +108,14 @@ public final class Container implements CommitSource {
     private final CompletableFuture<Integer> removed = new CompletableFuture<>();
 
     /** @param onRemoved called once, when the container has been removed */
-    Container(ContainerContext context, ContainerRecord record, ContainerLog log, Consumer<Container> onRemoved) {
+    Container(
+            ContainerContext context,
+            StartGate gate,
+            ContainerRecord record,
+            ContainerLog log,
+            Consumer<Container> onRemoved) {
         this.context = context;
+        this.gate = gate;
         this.tasks =
                 new ContainerdTasks(context.containerd(), context.runtimes().callTimeout());
         this.record = record;
@@ -127,19 +136,6 @@ public final class Container implements CommitSource {
     @Override
     public ContainerRecord record() {
         return record;
-    }
-
-    /** Returns the image configuration for a commit: the requested values, with the container's as defaults. */
-    public Config mergeConfig(Config requested) {
-        Config containerConfig = record.getConfig();
-        Config.Builder merged = ContainerConfigMerger.config(requested, containerConfig).toBuilder();
-        if (requested.getOnBuildCount() == 0) {
-            merged.addAllOnBuild(containerConfig.getOnBuildList());
-        }
-        if (!requested.hasStopTimeout() && containerConfig.hasStopTimeout()) {
-            merged.setStopTimeout(containerConfig.getStopTimeout());
-        }
-        return merged.build();
     }
 
     public ContainerLog log() {
@@ -328,7 +324,7 @@ public final class Container implements CommitSource {
         ContainerRun newRun = null;
         pendingCleanups.retry();
         pendingCleanups.clear();
-        try {
+        try (var _ = gate.admit(record)) {
             long attachNanos = System.nanoTime();
             Networking.AttachResult network = context.networking().attach(record);
             context.timings().finished(Operation.NETWORK_ACTION, "allocate", attachNanos);
@@ -523,11 +519,13 @@ public final class Container implements CommitSource {
                 launch();
             } catch (EngineException e) {
                 LOG.warn("container {}: failed to restart: {}", record.getName(), e.text());
-                if (restarts.awaitNetworks()) {
+                boolean retry = StartRefusal.causing(e) == null;
+                if (retry && restarts.awaitNetworks()) {
                     updateState(
                             state -> state.setStatus(ContainerStatus.RESTARTING).setSupposedToRun(true));
-                } else if (RestartManager.shouldRestart(
-                        record, record.getState().getExitCode())) {
+                } else if (retry
+                        && RestartManager.shouldRestart(
+                                record, record.getState().getExitCode())) {
                     updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
                             .setSupposedToRun(true)
                             .setRestartCount(state.getRestartCount() + 1));

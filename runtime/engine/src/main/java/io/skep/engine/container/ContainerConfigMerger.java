@@ -22,6 +22,18 @@ public final class ContainerConfigMerger {
 
     private ContainerConfigMerger() {}
 
+    /** Returns the image configuration for a commit: the requested values, with the container's as defaults. */
+    public static Config forCommit(Config requested, Config container) {
+        Config.Builder merged = config(requested, container).toBuilder();
+        if (requested.getOnBuildCount() == 0) {
+            merged.addAllOnBuild(container.getOnBuildList());
+        }
+        if (!requested.hasStopTimeout() && container.hasStopTimeout()) {
+            merged.setStopTimeout(container.getStopTimeout());
+        }
+        return merged.build();
+    }
+
     /** Returns the user's configuration, with the image's values for unset fields. */
     static Config config(Config user, Config image) {
         Config.Builder config = user.toBuilder();

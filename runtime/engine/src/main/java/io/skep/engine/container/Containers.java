@@ -5,6 +5,9 @@ import io.skep.common.EngineException;
 import io.skep.common.EnvironmentVariables;
 import io.skep.common.Times;
 import io.skep.engine.device.NvidiaRuntime;
+import io.skep.engine.gate.StackClaimStore;
+import io.skep.engine.gate.StartGate;
+import io.skep.engine.gate.StartRefusal;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.log.TaskLogs;
@@ -68,6 +71,7 @@ public final class Containers {
     private static final Duration STOP_MARGIN = Duration.ofMinutes(1);
 
     private final ContainerContext context;
+    private final StartGate gate;
     private final ImageSource images;
     private final LogDrivers logs;
     private final HostConfig defaults;
@@ -83,11 +87,15 @@ public final class Containers {
     public Containers(ContainerContext parts, ImageSource images, LogDrivers logs, HostConfig usual)
             throws IOException {
         this.context = parts;
+        this.gate = new StartGate(
+                () -> byId.values().stream().map(Container::record).toList(),
+                parts.mounts()::findVolume,
+                new StackClaimStore(parts.dockerDataRoot().own()));
         this.images = images;
         this.logs = logs;
         this.defaults = usual;
         for (ContainerRecord record : parts.records().load()) {
-            Container container = new Container(parts, record, logs.open(record), this::unregister);
+            Container container = new Container(parts, gate, record, logs.open(record), this::unregister);
             parts.taskLogs().add(container.log(), container::record);
             byId.put(record.getId(), container);
             idByName.put(record.getName(), record.getId());
@@ -197,6 +205,11 @@ public final class Containers {
     /** Returns false once a container has been removed. */
     public boolean exists(Container container) {
         return byId.containsKey(container.id());
+    }
+
+    /** Returns why the {@link StartGate} would refuse a container now. */
+    public List<StartRefusal> startRefusals(Container container) {
+        return gate.refusals(container.record());
     }
 
     /** Returns the limit that callers observe when they create or start containers in bulk. */
@@ -336,10 +349,11 @@ public final class Containers {
                     .build();
             record.addAllMounts(
                     context.mounts().create(toMount, each -> require(each).record()));
-            Files.createDirectories(context.records().directory(id));
             ContainerRecord complete = record.build();
+            gate.checkCreation(complete);
+            Files.createDirectories(context.records().directory(id));
             log = logs.open(complete);
-            Container container = new Container(context, complete, log, this::unregister);
+            Container container = new Container(context, gate, complete, log, this::unregister);
             container.create(image);
             context.taskLogs().add(log, container::record);
             byId.put(id, container);

@@ -6,14 +6,20 @@ import io.skep.engine.file.MountedRoot;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.MountPoint;
+import io.skep.engine.record.Volume;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Provides the volumes and bind mounts of containers. */
 public interface MountProvider {
     /** Marks the volumes of a container that was loaded at startup as in use. */
     void register(ContainerRecord container);
+
+    /** Returns the volume that a mount names, or null. */
+    @Nullable
+    Volume findVolume(String name);
 
     /** Fails as UNAVAILABLE while one of the {@code Mounts} lies in a shared file system that is not mounted. */
     void requireSources(HostConfig host);

@@ -90,6 +90,11 @@ public final class VolumeMounts implements MountProvider {
         Volumes.namesUsedBy(container).forEach(name -> volumes.addReference(name, container.getId()));
     }
 
+    @Override
+    public @Nullable Volume findVolume(String name) {
+        return volumes.find(name);
+    }
+
     /** Rejects the {@code Binds} that a container could not be created with. */
     public static void checkBinds(HostConfig host) {
         host.getBindsList().forEach(bind -> MountParser.bind(bind, host.getVolumeDriver()));

@@ -16,6 +16,7 @@ import io.skep.apitypes.stack.DeclaredVolumes;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.ApiVersion;
 import io.skep.engine.container.Container;
+import io.skep.engine.container.ContainerConfigMerger;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ImageInspect;
 import io.skep.engine.record.ImageSummary;
@@ -263,7 +264,9 @@ public final class ImageEndpoints {
         Container container = engineProvider.containers().require(call.query("container"));
         String id = images().commit(
                         container,
-                        container.mergeConfig(RecordJson.read(call, Config.getDefaultInstance())),
+                        ContainerConfigMerger.forCommit(
+                                RecordJson.read(call, Config.getDefaultInstance()),
+                                container.record().getConfig()),
                         call.query("repo"),
                         call.query("tag"),
                         call.query("author"),

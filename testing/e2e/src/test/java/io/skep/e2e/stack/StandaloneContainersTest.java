@@ -7,6 +7,7 @@ import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.PostgresFiles;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -85,25 +86,120 @@ class StandaloneContainersTest {
     void aProjectOfDockerComposeIsReportedAndGetsNoSecondWriter() throws IOException {
         assumeTrue(Files.isExecutable(COMPOSE), "Compose is not installed");
         String file = project("shop", "replicas: 1");
-        compose(file, "up", "-d");
+        compose(file, "up", "-d").expect();
         Await.untilContains(() -> manager.skep("status").out(), "Docker Compose runs project shop, which");
         assertThat(manager.skep("node", "preview-loss", worker.name()).out()).contains("shop", "Docker Compose");
         assertThat(deploy(file).expectFailure()).contains("two writers", "docker compose -p shop down");
 
-        compose(file, "down");
+        compose(file, "down").expect();
+        awaitNoProject();
+        deploy(file).expect();
+        assertThat(worker.directory().resolve("data/engine/volumes/shop_data/_data/starts"))
+                .hasContent("start\nstart");
+
+        assertThat(compose(file, "up", "-d").expectFailure()).contains("use skep compose");
+        manager.skep("stop", "shop_app").expect();
+        assertThat(compose(file, "up", "-d").expectFailure()).contains("use skep compose");
+
+        manager.skep("compose", "-f", file, "down").expect();
+        compose(file, "up", "-d").expect();
+        Await.untilContains(() -> manager.skep("status").out(), "Docker Compose runs project shop, which");
+        assertThat(manager.skep("start", "shop_app").expectFailure()).contains("two writers");
+        compose(file, "down").expect();
+    }
+
+    @Test
+    void postgresqlOfAStackGetsNoSecondServer() throws IOException {
+        assumeTrue(Files.isExecutable(COMPOSE), "Compose is not installed");
+        worker.load(lab.image("pg:1", PostgresFiles.list()));
+        String script = Path.of(System.getProperty("skep.home"), "testing/e2e/src/test/data/orders/app/database.sh")
+                .toString();
+        String file = Files.writeString(lab.state().resolve("ledger.yaml"), """
+                name: ledger
+                services:
+                  db:
+                    image: pg:1
+                    command: sh /database.sh
+                    restart: always
+                    stop_signal: SIGINT
+                    network_mode: none
+                    volumes: ["data:/data", "%s:/database.sh:ro"]
+                    deploy: {update_config: {monitor: 1s}, placement: {constraints: [node.role==worker]}}
+                volumes:
+                  data:
+                """.formatted(
+                                lab.state().resolve("database.sh")))
+                .toString();
+        Files.copy(Path.of(script), lab.state().resolve("database.sh"));
+        compose(file, "up", "-d").expect();
+        Await.untilSucceeds(() -> sql("ledger-db-1", "create table entries as select 1 as id"));
+        // Only the process shows that this script starts a server.
+        assertThat(compose(file, "up", "-d", "--scale", "db=2").expectFailure()).contains("a second server");
+        worker.docker("rm", "ledger-db-2").expect();
+
+        // Unlike down, this leaves a container that its restart policy starts after a boot.
+        compose(file, "stop").expect();
+        awaitNoProject();
+        deploy(file).expect();
+        Await.untilSucceeds(() -> sql(task(), "insert into entries values (2)"));
+        assertThat(compose(file, "up", "-d").expectFailure()).contains("use skep compose");
+        assertThat(worker.docker("restart", "ledger-db-1").expectFailure()).contains("use skep compose");
+        assertThat(worker.docker("run", "--rm", "-v", "ledger_data:/db", "pg:1", "postgres", "-D", "/db/postgres")
+                        .expectFailure())
+                .contains("a second server", "skep compose exec");
+        assertThat(tool("tar", "cvf", "/dev/null", "/data/postgres/PG_VERSION")).contains("PG_VERSION");
+        assertThat(tool("psql", "-h", "127.0.0.1", "-U", "postgres", "-Atc", "select count(*) from entries"))
+                .isEqualTo("2");
+
+        manager.skep("stop", "ledger_db").expect();
+        manager.stop();
+        worker.powerOff();
+        worker.powerOn();
+        worker.restart();
+        Await.untilPrints(
+                () -> worker.docker("inspect", "-f", "{{.State.Status}} {{.State.Error}}", "ledger-db-1"),
+                "exited cannot start");
+        assertThat(compose(file, "up", "-d", "--force-recreate").expectFailure())
+                .contains("use skep compose");
+        manager.restart();
+        Await.untilSucceeds(() -> manager.skep("start", "ledger_db"));
+        Await.untilSucceeds(() -> sql(task(), "insert into entries values (3)"));
+        compose(file, "down").expect();
+        assertThat(sql(task(), "select count(*) from entries").expect()).isEqualTo("3");
+
+        manager.skep("stack", "rm", "ledger").expect();
+        compose(file, "up", "-d").expect();
+        Await.untilPrintsOnly(() -> sql("ledger-db-1", "select count(*) from entries"), "3");
+        compose(file, "down").expect();
+    }
+
+    private void awaitNoProject() {
         Await.untilMatches(
                 "the notice ends",
                 LabSwarm.SOON,
                 () -> manager.skep("status").out(),
                 text -> !text.contains("Docker Compose"));
-        deploy(file).expect();
-        assertThat(worker.directory().resolve("data/engine/volumes/shop_data/_data/starts"))
-                .hasContent("start\nstart");
+    }
 
-        compose(file, "up", "-d");
-        Await.untilContains(() -> manager.skep("status").out(), "beside the stack of that name");
-        manager.skep("stop", "shop_app").expect();
-        assertThat(manager.skep("start", "shop_app").expectFailure()).contains("two writers");
+    private String task() {
+        return worker.docker("ps", "-qf", "name=ledger_db").expect();
+    }
+
+    private Shell.Result sql(String container, String statement) {
+        return worker.docker("exec", container, "psql", "-h", "127.0.0.1", "-U", "postgres", "-Atc", statement);
+    }
+
+    /** Runs a program from the database's image on the task's volume. */
+    private String tool(String... command) {
+        Stream<String> run = Stream.of(
+                "run",
+                "--rm",
+                "--env=PGDATA=/data/postgres",
+                "--volumes-from=" + task(),
+                "--network=container:" + task(),
+                "pg:1");
+        return worker.docker(Stream.concat(run, Stream.of(command)).toArray(String[]::new))
+                .expect();
     }
 
     @Test
@@ -154,12 +250,11 @@ class StandaloneContainersTest {
         return manager.skep("stack", "deploy", "-c", file);
     }
 
-    private void compose(String file, String... arguments) {
-        Shell.run(
-                        Shell.COMMAND_TIMEOUT,
-                        Map.of("DOCKER_HOST", worker.socket()),
-                        Stream.concat(Stream.of(COMPOSE.toString(), "-f", file), Stream.of(arguments))
-                                .toList())
-                .expect();
+    private Shell.Result compose(String file, String... arguments) {
+        return Shell.run(
+                Shell.COMMAND_TIMEOUT,
+                Map.of("DOCKER_HOST", worker.socket()),
+                Stream.concat(Stream.of(COMPOSE.toString(), "-f", file), Stream.of(arguments))
+                        .toList());
     }
 }

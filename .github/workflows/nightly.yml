@@ -13,4 +13,4 @@ jobs:
   full:
     uses: ./.github/workflows/test.yml
     with:
-      runs: '["--full --shard 1/2", "--full --shard 2/2"]'
+      runs: full

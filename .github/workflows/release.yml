@@ -19,7 +19,7 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
     with:
-      runs: ${{ github.ref_type == 'tag' && '["--full --shard 1/2", "--full --shard 2/2"]' || '[""]' }}
+      runs: ${{ github.ref_type == 'tag' && 'full' || '[""]' }}
 
   package:
     runs-on: ubuntu-24.04

@@ -5,13 +5,13 @@ on:
   workflow_call:
     inputs:
       runs:
-        description: A JSON array with the arguments of each run; the runs are parallel.
+        description: A JSON array with the arguments of each run, or "full" for all shards of --full; the runs are parallel.
         type: string
         required: true
       minutes:
-        description: The timeout of each run.
+        description: The time limit of each run, at most 330.
         type: number
-        default: 90
+        default: 120
 
 permissions:
   contents: read
@@ -24,18 +24,19 @@ jobs:
   test:
     name: bin/test ${{ matrix.arguments }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.minutes }}
     strategy:
       fail-fast: false
       matrix:
-        arguments: ${{ fromJSON(inputs.runs) }}
+        arguments: >-
+          ${{ fromJSON(inputs.runs != 'full' && inputs.runs ||
+          '["--full --shard 1/6", "--full --shard 2/6", "--full --shard 3/6", "--full --shard 4/6", "--full --shard 5/6", "--full --shard 6/6"]') }}
     container:
       # bin/test installs Debian 12's packages.
       image: debian:12
       # The tests create namespaces, cgroups and loop devices, and overlay mounts, which cannot lie on another overlay.
-      options: --privileged --init --cgroupns=host --volume /tmp --volume /var/tmp --volume /var/cache/skep-tests
+      options: --privileged --init --cgroupns=host --volume /tmp --volume /var/tmp --volume /var/cache/skep-tests --volume /lib/modules:/lib/modules:ro
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git maven
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git kmod maven
       - uses: actions/checkout@v5
         with:
           # The upgrade tests build earlier releases.
@@ -49,7 +50,16 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 20
-      - run: bin/test ${{ matrix.arguments }}
+      # bin/test installs Compose, sops and PowerShell with it. Without it, their tests are skipped.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+      - name: Load the kernel modules without which tests are skipped
+        run: modprobe --all xfs esp4 xfrm_user
+      # The job's own time limit would also cancel the upload of the logs.
+      - run: timeout --kill-after=2m ${{ inputs.minutes }}m bin/test ${{ matrix.arguments }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
@@ -57,5 +67,7 @@ jobs:
           path: |
             target/long
             target/host-logs
+            target/*.log
+            */*/target/surefire-reports
           if-no-files-found: ignore
           retention-days: 14

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.entry;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ManualPageTest {
@@ -38,6 +39,16 @@ class ManualPageTest {
         assertThat(ManualTest.parts("compose.md#secrets"))
                 .map(ManualTest.Part::name)
                 .containsExactly("secrets");
+    }
+
+    @Test
+    void eachPartIsInOneShard() throws IOException {
+        List<ManualTest.Part> parts = ManualTest.parts("");
+        List<List<ManualTest.Part>> shards = Stream.of("1/3", "2/3", "3/3")
+                .map(shard -> ManualTest.shard(parts, shard))
+                .toList();
+        assertThat(shards.stream().flatMap(List::stream)).containsExactlyInAnyOrderElementsOf(parts);
+        assertThat(shards).allSatisfy(shard -> assertThat(shard).hasSizeGreaterThanOrEqualTo(parts.size() / 3));
     }
 
     @Test

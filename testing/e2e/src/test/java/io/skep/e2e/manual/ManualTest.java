@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -63,7 +64,19 @@ class ManualTest {
     }
 
     static List<Part> selectedParts() throws IOException {
-        return parts(System.getenv().getOrDefault("SKEP_MANUAL_PAGE", ""));
+        return shard(
+                parts(System.getenv().getOrDefault("SKEP_MANUAL_PAGE", "")), System.getProperty("skep.shard", "1/1"));
+    }
+
+    /** Returns each Mth part, from the Nth on, for {@code bin/test --shard N/M}. */
+    static List<Part> shard(List<Part> parts, String shard) {
+        String[] numberAndCount = shard.split("/", 2);
+        int number = Integer.parseInt(numberAndCount[0]);
+        int count = Integer.parseInt(numberAndCount[1]);
+        return IntStream.range(0, parts.size())
+                .filter(index -> index % count == number - 1)
+                .mapToObj(parts::get)
+                .toList();
     }
 
     /** Returns the selected parts that have something to run. */

@@ -13,7 +13,7 @@ class HeadlineTestsTest {
     private static final Path E2E = Project.ROOT.resolve("testing/e2e");
 
     /** Never raise this: a new entry replaces or extends an old one. */
-    private static final int MAX_ENTRIES = 33;
+    private static final int MAX_ENTRIES = 27;
 
     private final List<String> lines = Project.read(E2E.resolve("headline-tests"))
             .lines()
@@ -25,6 +25,18 @@ class HeadlineTestsTest {
         assertThat(lines)
                 .as("testing/e2e/headline-tests is full: remove an old entry, which bin/test --full still runs")
                 .hasSizeLessThanOrEqualTo(MAX_ENTRIES);
+    }
+
+    @Test
+    void noTestBuildsAnEarlierRelease() {
+        assertThat(lines).allSatisfy(line -> {
+            String[] fileAndMethod = line.split("#", 2);
+            String source = Project.read(E2E.resolve("src/test/java").resolve(fileAndMethod[0]));
+            String tests = fileAndMethod.length == 1
+                    ? source
+                    : source.split("void " + fileAndMethod[1] + "\\(", 2)[1].split("\n    }\n", 2)[0];
+            assertThat(tests).as(line).doesNotContain("EarlierRelease");
+        });
     }
 
     @Test

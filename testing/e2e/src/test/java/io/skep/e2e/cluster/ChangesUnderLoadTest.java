@@ -14,10 +14,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import io.skep.e2e.lab.SharedHosts;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotates a secret, drains a node and rebalances on two Skep nodes, while clients send requests to both. */
+@Order(SharedHosts.ORDER)
 class ChangesUnderLoadTest {
     /** The service serves its secret, and fails to start with a bad one. */
     private static final String STACK = """
@@ -47,33 +52,29 @@ class ChangesUnderLoadTest {
               motd: {file: motd, labels: {io.skep.rotate: "true"}}
             """;
 
-    private final Lab lab = new Lab("changes");
-    private final LabSwarm swarm = new LabSwarm(lab);
+    @RegisterExtension
+    private final SharedHosts shared = new SharedHosts();
 
     @TempDir
     Path directory;
 
-    @AfterEach
-    void close() {
-        lab.close();
+    private LabSwarm swarm;
+
+    @BeforeEach
+    void form() {
+        swarm = shared.managerAndWorker();
     }
 
     @Test
     void noRequestFails() throws IOException, InterruptedException {
-        for (int i = 1; i <= 2; i++) {
-            lab.add(i).startWithContainers();
-            lab.host(i).load(lab.image());
-        }
-        LabHost manager = lab.host(1);
-        swarm.init(manager);
-        swarm.join(lab.host(2), "worker");
+        LabHost manager = shared.lab().host(1);
         write("stack.yaml", STACK);
         write("key", "one");
         write("motd", "-hello");
         deploy().expect();
-        lab.hosts().forEach(host -> HttpLoad.awaitServers(host, 1));
+        shared.lab().hosts().forEach(host -> HttpLoad.awaitServers(host, 1));
 
-        try (HttpLoad load = new HttpLoad(lab.hosts())) {
+        try (HttpLoad load = new HttpLoad(shared.lab().hosts())) {
             rotate(manager);
             assertThat(load.failures).as("during rotations").isEmpty();
             LabHost drained = drain(manager);
@@ -105,21 +106,21 @@ class ChangesUnderLoadTest {
         assertThat(manager.skep("secret", "rotate", "shop_key", write("new", "bad"))
                         .expectFailure())
                 .contains("service shop_web failed in task shop_web.1", "non-zero exit (3)");
-        swarm.awaitUpdate(lab.host(1), "shop_web", "rollback_completed");
+        swarm.awaitUpdate(shared.lab().host(1), "shop_web", "rollback_completed");
         awaitContent("two-hello");
 
         write("key", "two");
         write("motd", "-welcome");
         deploy().expect();
         awaitContent("two-welcome");
-        swarm.awaitUpdate(lab.host(1), "shop_web", "completed");
+        swarm.awaitUpdate(shared.lab().host(1), "shop_web", "completed");
     }
 
     private LabHost drain(LabHost manager) {
         swarm.awaitRunning(manager, "shop_web", 1);
         boolean onManager = nodes().equals(List.of(manager.name()));
-        LabHost source = lab.host(onManager ? 1 : 2);
-        LabHost target = lab.host(onManager ? 2 : 1);
+        LabHost source = shared.lab().host(onManager ? 1 : 2);
+        LabHost target = shared.lab().host(onManager ? 2 : 1);
         assertThat(manager.skep("node", "preview-drain", source.name()).expect())
                 .containsPattern("shop_web.1 +start-first +" + target.name());
         manager.docker("node", "update", "--availability", "drain", source.name())
@@ -143,7 +144,7 @@ class ChangesUnderLoadTest {
                 .containsPattern("shop_web.2 +\\S+ +" + drained.name())
                 .endsWith("Rebalanced with 1 move.");
         assertThat(nodes())
-                .containsExactlyInAnyOrder(manager.name(), lab.host(2).name());
+                .containsExactlyInAnyOrder(manager.name(), shared.lab().host(2).name());
     }
 
     private String write(String file, String content) throws IOException {
@@ -151,7 +152,7 @@ class ChangesUnderLoadTest {
     }
 
     private Shell.Result deploy() {
-        return lab.host(1)
+        return shared.lab().host(1)
                 .docker(
                         "stack",
                         "deploy",
@@ -163,7 +164,7 @@ class ChangesUnderLoadTest {
     }
 
     private List<String> nodes() {
-        return lab.host(1)
+        return shared.lab().host(1)
                 .docker("service", "ps", "--filter", "desired-state=running", "--format", "{{.Node}}", "shop_web")
                 .lines();
     }
@@ -171,7 +172,7 @@ class ChangesUnderLoadTest {
     private void awaitContent(String content) {
         Await.untilEquals("the served content", LabSwarm.SOON, content, () -> {
             try {
-                return HttpLoad.get(lab.host(1), "/content");
+                return HttpLoad.get(shared.lab().host(1), "/content");
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -9,10 +9,14 @@ import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import io.skep.e2e.lab.SharedHosts;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The login in front of apps, with HAProxy and Chromium. {@code LoginRendererTest} has more malformed requests. */
+@Order(SharedHosts.ORDER)
 class AppLoginTest {
     private static final String PHOTOS = "https://photos.apps.home";
     private static final String NOTES = "https://notes.apps.home";
@@ -24,15 +28,10 @@ class AppLoginTest {
             socket.onclose = () => document.body.append(' socket closed');
             """;
 
-    private final Lab lab = new Lab("applog");
+    @RegisterExtension
+    private final SharedHosts shared = new SharedHosts();
 
-    @AfterEach
-    void close() {
-        lab.close();
-    }
-
-    private ProxyLab start(int managers) {
-        ProxyLab cluster = new ProxyLab(lab, managers);
+    private static ProxyLab withApps(ProxyLab cluster) {
         LabHost manager = cluster.manager();
         cluster.createApp(
                 "photos",
@@ -43,7 +42,7 @@ class AppLoginTest {
                 "--label=io.skep.proxy.admin.login=ben",
                 "--label=io.skep.proxy.open.host=open.apps.home",
                 "--label=io.skep.proxy.open.login=none");
-        lab.add(PasskeyLogin.BROWSER_HOST);
+        cluster.lab().add(PasskeyLogin.BROWSER_HOST);
         manager.skep("dashboard", "up", "skep.home").expect();
         cluster.awaitResponse(manager.address(), PasskeyLogin.ORIGIN + "/login.html", "<title>Log in");
         cluster.awaitResponse(manager.address(), "https://open.apps.home", "app: photos");
@@ -66,7 +65,7 @@ class AppLoginTest {
 
     @Test
     void admitsAGuestUntilSheIsRevoked() throws Exception {
-        ProxyLab cluster = start(1);
+        ProxyLab cluster = withApps(new ProxyLab(shared.manager()));
         LabHost manager = cluster.manager();
         try (Browser owner = PasskeyLogin.browser(cluster, manager.address());
                 Browser guest = PasskeyLogin.browser(cluster, manager.address())) {
@@ -184,7 +183,13 @@ class AppLoginTest {
     @Test
     @EnabledIfSystemProperty(named = "skep.proxy.faults", matches = "true", disabledReason = "runs in bin/test --long")
     void failsClosedOnAnOlderNodeAndNeedsNoQuorum() throws Exception {
-        ProxyLab cluster = start(2);
+        try (Lab lab = new Lab("applog")) {
+            failsClosedAndNeedsNoQuorum(withApps(new ProxyLab(lab, 2)));
+        }
+    }
+
+    private static void failsClosedAndNeedsNoQuorum(ProxyLab cluster) throws Exception {
+        Lab lab = cluster.lab();
         LabHost manager = cluster.manager();
         LabHost old = lab.add(3);
         old.startRelease(EarlierRelease.V0_3_0.build() + "/bin/skepd");

@@ -23,7 +23,7 @@ public final class Lab implements AutoCloseable {
     private final String cli;
     private final Path state;
     private final Map<Integer, LabHost> hosts = new TreeMap<>();
-    private final LabLogs.Source diagnostics;
+    private LabLogs.Source diagnostics;
 
     /**
      * Creates a lab on a free subnet.
@@ -47,7 +47,12 @@ public final class Lab implements AutoCloseable {
         // An aborted run may have left its hosts and files.
         hosts("down");
         Shell.run("rm", "-rf", "--one-file-system", state.toString()).expect();
-        this.diagnostics = LabLogs.register(
+        reportToCurrentTest();
+    }
+
+    /** Adds this lab's state and logs to the failures of the test that this thread runs. */
+    void reportToCurrentTest() {
+        diagnostics = LabLogs.register(
                 () -> hosts().stream().map(LabHost::clusterState).collect(Collectors.joining()) + logs());
     }
 
@@ -90,6 +95,12 @@ public final class Lab implements AutoCloseable {
         command.addAll(List.of(options));
         hosts(command.toArray(String[]::new));
         return hosts.computeIfAbsent(number, key -> new LabHost(this, key));
+    }
+
+    /** Removes a host with its processes and files. */
+    void remove(LabHost host) {
+        hosts("remove", String.valueOf(host.number()));
+        hosts.remove(host.number());
     }
 
     /** Adds a host that runs the newer Docker which {@code bin/test} fetched, beside Debian 12's on the other hosts. */
@@ -189,20 +200,27 @@ public final class Lab implements AutoCloseable {
         hosts(command.toArray(String[]::new));
     }
 
-    @Override
-    public void close() {
-        diagnostics.keep(logs());
+    /** Fails if a node's network state differs from the desired state, or if a daemon has reported a leaked buffer. */
+    void requireNoDifferencesOrLeaks() {
         String differences =
                 hosts.values().parallelStream().map(LabHost::networkDifferences).collect(Collectors.joining());
-        String leaks = hosts.values().stream()
-                .map(host -> LeakReports.in(host.directory().resolve("engine.log")))
-                .collect(Collectors.joining());
-        hosts("down");
-        hosts("check");
-        Shell.run("rm", "-rf", state.toString()).expect();
         if (!differences.isEmpty()) {
             throw new AssertionError("the networks are not as they should be:\n" + differences);
         }
-        LeakReports.requireNone(leaks);
+        LeakReports.requireNone(hosts.values().stream()
+                .map(host -> LeakReports.in(host.directory().resolve("engine.log")))
+                .collect(Collectors.joining()));
+    }
+
+    @Override
+    public void close() {
+        diagnostics.keep(logs());
+        try {
+            requireNoDifferencesOrLeaks();
+        } finally {
+            hosts("down");
+            hosts("check");
+            Shell.run("rm", "-rf", state.toString()).expect();
+        }
     }
 }

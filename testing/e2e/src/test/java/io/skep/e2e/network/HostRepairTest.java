@@ -13,20 +13,20 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import io.skep.e2e.lab.SharedHosts;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that published ports recover without an operator after other programs change a host's network state. */
+@Order(SharedHosts.ORDER)
 class HostRepairTest {
     private static final int SERVICE_PORT = 8080;
     private static final int CONTAINER_PORT = 8081;
     private static final String SERVER = "echo hello >/tmp/name; httpd -f -p 80 -h /tmp & trap 'exit 0' TERM; wait";
 
-    private final Lab lab = new Lab("repair");
-
-    @AfterEach
-    void close() {
-        lab.close();
-    }
+    @RegisterExtension
+    private final SharedHosts shared = new SharedHosts();
 
     private static boolean answers(LabHost host, int port) {
         try (Socket socket = new Socket()) {
@@ -43,9 +43,9 @@ class HostRepairTest {
         Await.until(
                 "all published ports answer " + when,
                 LabSwarm.SOON,
-                () -> answers(lab.host(1), SERVICE_PORT)
-                        && answers(lab.host(2), SERVICE_PORT)
-                        && answers(lab.host(2), CONTAINER_PORT),
+                () -> answers(shared.lab().host(1), SERVICE_PORT)
+                        && answers(shared.lab().host(2), SERVICE_PORT)
+                        && answers(shared.lab().host(2), CONTAINER_PORT),
                 () -> "");
     }
 
@@ -57,14 +57,11 @@ class HostRepairTest {
 
     @Test
     void publishedPortsSurviveChangesToTheHost() throws IOException {
-        LabSwarm swarm = new LabSwarm(lab);
-        LabHost entry = lab.add(1);
-        LabHost worker = lab.add(2);
-        entry.startWithContainers();
-        worker.startWithContainers();
-        worker.load(lab.image());
-        swarm.init(entry);
-        swarm.join(worker, "worker");
+        LabHost entry = shared.lab().host(1);
+        LabHost worker = shared.lab().host(2);
+        List<String> earlierAtEntry = repairs(entry);
+        List<String> earlierAtWorker = repairs(worker);
+        shared.managerAndWorker();
         worker.docker("run", "-d", "-p", CONTAINER_PORT + ":80", "bb:1", "sh", "-c", SERVER)
                 .expect();
         entry.docker(
@@ -81,8 +78,8 @@ class HostRepairTest {
                         SERVER)
                 .expect();
         awaitAnswers("at first");
-        assertThat(repairs(entry)).isEmpty();
-        assertThat(repairs(worker)).isEmpty();
+        assertThat(repairs(entry)).isEqualTo(earlierAtEntry);
+        assertThat(repairs(worker)).isEqualTo(earlierAtWorker);
 
         for (String damage : List.of(
                 "nft flush ruleset",
@@ -90,11 +87,11 @@ class HostRepairTest {
                 "ip link delete skep-mesh",
                 "ip link delete docker_gwbridge")) {
             int before = repairs(worker).size();
-            for (LabHost host : lab.hosts()) {
+            for (LabHost host : shared.lab().hosts()) {
                 host.exec("sh", "-c", damage).expect();
             }
             awaitAnswers("after " + damage);
-            for (LabHost host : lab.hosts()) {
+            for (LabHost host : shared.lab().hosts()) {
                 assertThat(host.networkDifferences()).as(damage).isEmpty();
             }
             assertThat(repairs(worker)).as(damage).hasSizeGreaterThan(before);

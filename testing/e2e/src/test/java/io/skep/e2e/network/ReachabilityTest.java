@@ -10,35 +10,32 @@ import io.skep.e2e.lab.Shell;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import io.skep.e2e.lab.SharedHosts;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.TestInstance;
 
 /** A node repairs the steps to its tasks that Skep owns, and the managers report the others. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(SharedHosts.ORDER)
 class ReachabilityTest {
     private static final String SERVE = "echo hello >/tmp/name; httpd -p 80 -h /tmp; ";
     private static final String IDLE = "trap 'exit 0' TERM; sleep 3600 & wait";
 
-    private final Lab lab = new Lab("reach");
-    private final LabSwarm swarm = new LabSwarm(lab);
-    private final LabHost manager = lab.add(1);
-    private final LabHost worker = lab.add(2);
+    @RegisterExtension
+    private final SharedHosts shared = new SharedHosts();
 
-    @BeforeAll
+    private LabHost manager;
+    private LabHost worker;
+
+    @BeforeEach
     void form() {
-        manager.startWithContainers();
-        worker.startWithContainers();
-        worker.load(lab.image());
         // So that the worker keeps its tasks, however long its daemon takes to restart.
-        swarm.init(manager, "--dispatcher-heartbeat", "60s");
-        swarm.join(worker, "worker");
+        shared.managerAndWorker("--dispatcher-heartbeat", "60s");
+        manager = shared.lab().host(1);
+        worker = shared.lab().host(2);
         manager.docker("network", "create", "--driver=overlay", "shop").expect();
-    }
-
-    @AfterAll
-    void close() {
-        lab.close();
     }
 
     private void create(String name, String script, String... flags) {

@@ -8,26 +8,26 @@ import io.skep.e2e.lab.LabHost;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import io.skep.e2e.lab.SharedHosts;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The path from two labels to an HTTPS name, on a manager and a worker. {@link ProxyFaultsTest} has the rest. */
+@Order(SharedHosts.ORDER)
 class HttpsProxyTest {
-    private final Lab lab = new Lab("https");
-
-    @AfterEach
-    void close() {
-        lab.close();
-    }
+    @RegisterExtension
+    private final SharedHosts shared = new SharedHosts();
 
     @Test
     void servesServicesByName() throws Exception {
-        ProxyLab cluster = new ProxyLab(lab, 1);
+        ProxyLab cluster = new ProxyLab(shared.manager());
         LabHost manager = cluster.manager();
         cluster.createCheckedApp("photos", "photos.home", "--constraint=node.role==manager");
-        LabHost worker = cluster.start(2);
+        LabHost worker = shared.lab().host(2);
         cluster.swarm().join(worker, "worker");
 
-        for (LabHost host : lab.hosts()) {
+        for (LabHost host : shared.lab().hosts()) {
             assertThat(cluster.awaitResponse(
                             host.address(),
                             "https://photos.home",
@@ -39,7 +39,7 @@ class HttpsProxyTest {
                             "-HForwarded: for=forged",
                             "-HX-Forwarded-Proto: forged"))
                     .startsWith("HTTP/2 200")
-                    .contains("x-forwarded-for: " + lab.gateway() + "\n", "x-forwarded-proto: https\n")
+                    .contains("x-forwarded-for: " + shared.lab().gateway() + "\n", "x-forwarded-proto: https\n")
                     .doesNotContain("forged");
         }
         assertThat(cluster.curl(worker.address(), "http://photos.home/a?b", "-w%{redirect_url}")
@@ -49,7 +49,7 @@ class HttpsProxyTest {
             assertThat(events.firstEvent()).contains("data: first");
         }
         changesLoseNothing(cluster, worker);
-        try (AcmeLab acme = new AcmeLab(lab, worker.address(), Duration.ofDays(90))) {
+        try (AcmeLab acme = new AcmeLab(shared.lab(), worker.address(), Duration.ofDays(90))) {
             acme.enable(manager);
             cluster.createApp("shop", "shop.example.test", "--replicas=0");
             acme.awaitTrusted(cluster, manager, "shop.example.test");
@@ -59,7 +59,7 @@ class HttpsProxyTest {
         PasskeyLogin.check(cluster, worker.address(), "photos.home");
 
         manager.skep("proxy", "down").expect();
-        for (LabHost host : lab.hosts()) {
+        for (LabHost host : shared.lab().hosts()) {
             assertThat(ProxyLab.haproxyPids(host)).as(host.name()).isEmpty();
         }
     }

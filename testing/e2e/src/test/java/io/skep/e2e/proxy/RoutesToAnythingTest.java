@@ -14,30 +14,30 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import io.skep.e2e.lab.SharedHosts;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Serves each kind of backend through both nodes of a cluster. A third host is the device, and the tunnel's far end.
  */
+@Order(SharedHosts.ORDER)
 class RoutesToAnythingTest {
     private static final String MODULES = System.getProperty("skep.home") + "/testing/lint/node_modules";
     private static final String LABEL = "--label=io.skep.proxy.";
     private static final String ON_WORKER = "--constraint=node.role==worker";
 
-    private final Lab lab = new Lab("routes");
-
-    @AfterEach
-    void close() {
-        lab.close();
-    }
+    @RegisterExtension
+    private final SharedHosts shared = new SharedHosts();
 
     @Test
     void servesEveryKindOfBackend() throws Exception {
-        ProxyLab cluster = new ProxyLab(lab, 1);
+        ProxyLab cluster = new ProxyLab(shared.manager());
         LabHost manager = cluster.manager();
-        LabHost worker = cluster.start(2);
+        LabHost worker = shared.lab().host(2);
         cluster.swarm().join(worker, "worker");
-        Path certificate = lab.state().resolve("device.pem");
+        Path certificate = shared.lab().state().resolve("device.pem");
         createServices(cluster, worker, certificate);
         LabHost device = startDevice(certificate, worker);
         manager.skep(
@@ -66,7 +66,7 @@ class RoutesToAnythingTest {
         }
         String task = worker.docker("ps", "-qf", "name=dns").expect().strip();
         assertThat(worker.docker("exec", task, "/bin/busybox", "ip", "route").expect())
-                .contains("default via " + lab.gateway());
+                .contains("default via " + shared.lab().gateway());
         assertThat(worker.networkDifferences()).isEmpty();
         socketIoKeepsItsTask(cluster, worker);
         tunnelClientsAreOutside(cluster, device);
@@ -138,9 +138,9 @@ class RoutesToAnythingTest {
                             "create",
                             "--config-only",
                             "-oparent=eth0",
-                            "--subnet=" + lab.net() + ".0/24",
-                            "--gateway=" + lab.gateway(),
-                            "--ip-range=" + lab.net() + ".64/28",
+                            "--subnet=" + shared.lab().net() + ".0/24",
+                            "--gateway=" + shared.lab().gateway(),
+                            "--ip-range=" + shared.lab().net() + ".64/28",
                             "here")
                     .expect();
         }
@@ -158,7 +158,7 @@ class RoutesToAnythingTest {
     }
 
     private LabHost startDevice(Path certificate, LabHost node) throws IOException {
-        Path file = Files.writeString(lab.state().resolve("device.cfg"), """
+        Path file = Files.writeString(shared.lab().state().resolve("device.cfg"), """
                 global
                   maxconn 50
                 frontend device
@@ -169,7 +169,7 @@ class RoutesToAnythingTest {
                   bind :80,:443
                   server home %s:8480 send-proxy-v2
                 """.formatted(certificate, node.address()));
-        LabHost device = lab.add(3);
+        LabHost device = shared.lab().add(3);
         device.exec("haproxy", "-D", "-f", file.toString()).expect();
         return device;
     }
@@ -212,9 +212,9 @@ class RoutesToAnythingTest {
                                 cluster.rootCertificate().toString(),
                                 "-w%{num_redirects}")
                         .expect())
-                .contains("x-forwarded-for: " + lab.gateway() + "\n")
+                .contains("x-forwarded-for: " + shared.lab().gateway() + "\n")
                 .endsWith("\n1");
         assertThat(cluster.curl(tunnel.address(), "https://nas.home").expect())
-                .contains("403 Forbidden", "your address is " + lab.gateway());
+                .contains("403 Forbidden", "your address is " + shared.lab().gateway());
     }
 }

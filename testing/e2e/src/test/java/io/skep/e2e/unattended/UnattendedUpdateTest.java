@@ -6,20 +6,20 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.proxy.ProxyLab;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import io.skep.e2e.lab.SharedHosts;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The path from a git push to a new version, or back to the old one with its data, while a client writes. */
+@Order(SharedHosts.ORDER)
 class UnattendedUpdateTest {
-    private final Lab lab = new Lab("unat");
-
-    @AfterEach
-    void close() {
-        lab.close();
-    }
+    @RegisterExtension
+    private final SharedHosts shared = new SharedHosts();
 
     @Test
     void deploysAGoodCommitAndUndoesABadMigration() throws Exception {
-        ProxyLab cluster = new ProxyLab(lab, 1);
+        ProxyLab cluster = new ProxyLab(shared.manager());
         try (OrdersStack stack = new OrdersStack(cluster, cluster.manager());
                 OwnerInbox inbox = new OwnerInbox(cluster)) {
             stack.follow();

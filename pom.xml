@@ -66,6 +66,8 @@
     <skep.test.tier>1</skep.test.tier>
     <!-- For modules whose test JVMs each need their own network namespace. -->
     <skep.test.jvm>${maven.multiModuleProjectDirectory}/bin/lib/own-network/bin/java</skep.test.jvm>
+    <!-- A commit whose files the formatter skips; see bin/lib/lint-format. -->
+    <skep.format.since>NONE</skep.format.since>
     <!-- Set by the coverage profile. -->
     <skep.test.agent/>
     <maven.compiler.release>25</maven.compiler.release>
@@ -506,6 +508,7 @@
         <artifactId>spotless-maven-plugin</artifactId>
         <version>3.11.0</version>
         <configuration>
+          <ratchetFrom>${skep.format.since}</ratchetFrom>
           <java>
             <includes>
               <include>src/*/java/**/*.java</include>
@@ -557,7 +560,7 @@
     <profile>
       <id>quick</id>
       <properties>
-        <excludedGroups>privileged,slow</excludedGroups>
+        <excludedGroups>privileged,slow,full</excludedGroups>
         <skep.test.jvm>${java.home}/bin/java</skep.test.jvm>
       </properties>
     </profile>

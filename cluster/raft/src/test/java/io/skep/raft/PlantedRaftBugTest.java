@@ -52,6 +52,7 @@ final class PlantedRaftBugTest {
         return Files.readString(Path.of("src/main/java/io/skep/raft", bug.type() + ".java"));
     }
 
+    @Tag("full")
     @ParameterizedTest
     @MethodSource("bugs")
     void simulationDetects(PlantedRaftBug bug) throws Exception {

@@ -4,17 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.HttpLoad;
-import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.SharedHosts;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import io.skep.e2e.lab.SharedHosts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -152,7 +150,8 @@ class ChangesUnderLoadTest {
     }
 
     private Shell.Result deploy() {
-        return shared.lab().host(1)
+        return shared.lab()
+                .host(1)
                 .docker(
                         "stack",
                         "deploy",
@@ -164,7 +163,8 @@ class ChangesUnderLoadTest {
     }
 
     private List<String> nodes() {
-        return shared.lab().host(1)
+        return shared.lab()
+                .host(1)
                 .docker("service", "ps", "--filter", "desired-state=running", "--format", "{{.Node}}", "shop_web")
                 .lines();
     }

@@ -5,15 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.e2e.install.EarlierRelease;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.SharedHosts;
 import io.skep.e2e.proxy.ProxyLab;
 import java.io.IOException;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import io.skep.e2e.lab.SharedHosts;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The login in front of apps, with HAProxy and Chromium. {@code LoginRendererTest} has more malformed requests. */
 @Order(SharedHosts.ORDER)

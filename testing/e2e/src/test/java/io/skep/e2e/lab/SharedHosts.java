@@ -115,7 +115,8 @@ public final class SharedHosts implements BeforeEachCallback, AfterEachCallback 
         lab.hosts().parallelStream()
                 .forEach(host -> Shell.run("bash", "-ec", RESET, host.socket()).expect());
         Stream<String> find = Stream.of("find", lab.state().toString(), "-mindepth", "1", "-maxdepth", "1");
-        Stream<String> kept = Stream.of(lab.image(), lab.host(1).directory(), lab.host(2).directory())
+        Stream<String> kept = Stream.of(
+                        lab.image(), lab.host(1).directory(), lab.host(2).directory())
                 .flatMap(path -> Stream.of("!", "-path", path.toString()));
         Stream<String> remove = Stream.of("-exec", "rm", "-rf", "--one-file-system", "{}", "+");
         Shell.run(Stream.of(find, kept, remove).flatMap(words -> words).toArray(String[]::new))

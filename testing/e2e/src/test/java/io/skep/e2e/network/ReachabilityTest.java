@@ -3,19 +3,16 @@ package io.skep.e2e.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
+import io.skep.e2e.lab.SharedHosts;
 import io.skep.e2e.lab.Shell;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
-import io.skep.e2e.lab.SharedHosts;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.TestInstance;
 
 /** A node repairs the steps to its tasks that Skep owns, and the managers report the others. */
 @Order(SharedHosts.ORDER)

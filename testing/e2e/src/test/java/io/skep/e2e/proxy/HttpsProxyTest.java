@@ -3,12 +3,10 @@ package io.skep.e2e.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.dashboard.PasskeyLogin;
-import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.SharedHosts;
 import java.io.IOException;
 import java.time.Duration;
-import org.junit.jupiter.api.AfterEach;
-import io.skep.e2e.lab.SharedHosts;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;

@@ -3,8 +3,8 @@ package io.skep.e2e.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
-import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.SharedHosts;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import io.skep.e2e.lab.SharedHosts;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -158,7 +156,8 @@ class RoutesToAnythingTest {
     }
 
     private LabHost startDevice(Path certificate, LabHost node) throws IOException {
-        Path file = Files.writeString(shared.lab().state().resolve("device.cfg"), """
+        Path file = Files.writeString(
+                shared.lab().state().resolve("device.cfg"), """
                 global
                   maxconn 50
                 frontend device

@@ -2,11 +2,9 @@ package io.skep.e2e.unattended;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.e2e.lab.Lab;
+import io.skep.e2e.lab.SharedHosts;
 import io.skep.e2e.proxy.ProxyLab;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import io.skep.e2e.lab.SharedHosts;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the simulation finds planted bugs; {@code bin/simulate --planted} tries all of them. */
 @Tag("slow")
+@Tag("full")
 class PlantedBugTest {
     private final PlantedBugRunner planting = new PlantedBugRunner(
             Path.of("../.."),

@@ -89,6 +89,7 @@ public final class StackCheckEndpoints {
         Set<String> paths = dataChanges.pathsWithFiles(mountedPaths(services, in.paths()));
         NewVolumeCheck.Result volumes = dataChanges.newVolumes(services);
         check.rejections.addAll(volumes.rejections());
+        check.rejections.addAll(dataChanges.changedVolumes(services));
         ExposureDiff exposure = check.dryRun.exposure();
         return new StackCheckResult(
                 check.rejections,

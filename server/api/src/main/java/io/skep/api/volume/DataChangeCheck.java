@@ -1,5 +1,6 @@
 package io.skep.api.volume;
 
+import io.skep.apitypes.stack.StackCheckResult.Rejection;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.volume.NodeContents.PlaceOnNode;
 import io.skep.control.data.DataAdvice;
@@ -60,6 +61,11 @@ public final class DataChangeCheck {
     /** Checks the new volumes of a stack that the caller may deploy. */
     public NewVolumeCheck.Result newVolumes(List<Service> services) throws InterruptedException {
         return NewVolumeCheck.of(clusterProvider.cluster(), services);
+    }
+
+    /** Returns the rejections of volumes whose driver or options a stack that the caller may deploy would change. */
+    public List<Rejection> changedVolumes(List<Service> services) throws InterruptedException {
+        return VolumeOptionCheck.of(clusterProvider.cluster(), services);
     }
 
     private List<Warning> warnings(ClusterState state, List<DataChange> all) throws InterruptedException {

@@ -642,6 +642,39 @@ class ComposeDeployTest {
     }
 
     @Test
+    void refusesAnotherDeviceForAVolumeThatExists() throws IOException {
+        String yaml = """
+                services:
+                  web:
+                    image: bb:1
+                    command: sleep 3600
+                    stop_grace_period: 100ms
+                    volumes: ["films:/films"]
+                    deploy: {update_config: {monitor: 500ms}, placement: {constraints: [node.role == manager]}}
+                volumes:
+                  films: {driver_opts: {type: none, o: bind, device: %s}}
+                """;
+        Path oldDisk = write("old-disk/name", "old").getParent();
+        Path newDisk = write("new-disk/name", "new").getParent();
+        Path file = write("cinema/compose.yaml", yaml.formatted(oldDisk));
+        stack("deploy", file).expect();
+        assertThat(stack("deploy", file).expect()).contains("is up to date");
+
+        write("cinema/compose.yaml", yaml.replaceFirst("\\{driver_opts.*", "{}"));
+        assertThat(stack("diff", file).expectFailure()).contains("driver_opts.device, driver_opts.o, driver_opts.type");
+        write("cinema/compose.yaml", yaml.formatted(newDisk));
+        assertThat(stack("deploy", file).expectFailure()).contains("with another driver_opts.device,");
+        skep("compose", "-f", file.toString(), "down").expect();
+        String advice = skep("compose", "-f", file.toString(), "up", "-d").expectFailure();
+
+        skep(advice.replaceFirst("(?s).*\"skep (volume rm [^\"]*)\".*", "$1").split(" ", -1)).expect();
+        skep("compose", "-f", file.toString(), "up", "-d").expect();
+        assertThat(manager.docker("exec", "cinema_web.1", "cat", "/films/name").expect()).isEqualTo("new");
+        assertThat(oldDisk.resolve("name")).hasContent("old");
+        skep("stack", "rm", "cinema", "--volumes", "--yes").expect();
+    }
+
+    @Test
     void anOperatorDeploysFailsAndRollsBack() throws IOException {
         skep("access", "socket", "team", "--role", "operator", "--stack", "team")
                 .expect();

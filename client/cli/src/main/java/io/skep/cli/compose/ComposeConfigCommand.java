@@ -82,6 +82,7 @@ final class ComposeConfigCommand extends ComposeVerb {
 
     @Override
     int run(ComposeSession session) throws IOException, InterruptedException {
+        session.allowOffline();
         ComposeProject project = session.project(services);
         String text = session.report(false, diagnostics -> {
             String rendered = render(project, unchecked ? new Diagnostics() : diagnostics);

@@ -1,5 +1,7 @@
 package io.skep.cli.compose;
 
+import io.skep.compose.file.ProjectIdentity;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.service.ServiceResolver;
@@ -33,6 +35,7 @@ final class ComposeSession implements AutoCloseable {
     private Map<String, String> variables;
     private @Nullable StackApi api;
     private String name;
+    private ProjectIdentity.Stacks stacks;
     private RegistryLogins logins;
 
     ComposeSession(CommandContext raw, ComposeOptions options, DaemonClient daemon) {
@@ -42,6 +45,7 @@ final class ComposeSession implements AutoCloseable {
         this.daemon = daemon;
         this.variables = raw.environment();
         this.name = options.name;
+        this.stacks = new ExistingStacks(daemon::connect);
         this.logins = new DockerLogins(raw.environment());
         List<String> variableFiles = options.variableFiles.isEmpty()
                         && !variable("COMPOSE_ENV_FILES").isEmpty()
@@ -71,10 +75,15 @@ final class ComposeSession implements AutoCloseable {
         return api;
     }
 
+    /** Lets a verb that only reads the files work without a cluster. */
+    void allowOffline() {
+        stacks = new ExistingStacks(daemon::connect).ifReachable();
+    }
+
     /** Returns the name of the project's stack. With {@code -p} or {@code COMPOSE_PROJECT_NAME}, it needs no files. */
     String name() throws IOException {
         if (name.isEmpty()) {
-            String found = files.projectName(terminal.environment());
+            String found = files.projectName(terminal.environment(), stacks);
             if (found == null) {
                 throw noFiles();
             }
@@ -117,7 +126,7 @@ final class ComposeSession implements AutoCloseable {
         if (!files.exist(terminal.environment())) {
             throw noFiles();
         }
-        return files.input(terminal.environment(), diagnostics);
+        return files.input(terminal.environment(), stacks, diagnostics);
     }
 
     private static IOException noFiles() {

@@ -1,15 +1,15 @@
 package io.skep.cli.leave;
 
+import io.skep.compose.file.ComposeFiles;
+import io.skep.compose.file.ProjectIdentity;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -22,8 +22,6 @@ import java.util.stream.Stream;
 public record ComposeHome(String project, String directory, List<String> files, List<String> envFiles, boolean shared) {
     static final String DEFAULT_FILE = "compose.yaml";
 
-    private static final List<String> STANDARD_FILES =
-            List.of(DEFAULT_FILE, "compose.yml", "docker-compose.yml", "docker-compose.yaml");
     private static final String DIRECTORY_LABEL = DockerSnapshot.PROJECT_LABEL + ".working_dir";
 
     /**
@@ -35,7 +33,7 @@ public record ComposeHome(String project, String directory, List<String> files, 
     static ComposeHome find(
             LeavingHost host, String stack, ClusterContents cluster, Map<String, List<JsonView>> adopted, String given)
             throws IOException {
-        String project = stack.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "-");
+        String project = ProjectIdentity.normalized(stack);
         JsonView former = adopted.getOrDefault(stack, List.of()).stream()
                 .max(Comparator.comparing(container -> container.text("Created")))
                 .orElse(JsonView.EMPTY);
@@ -62,7 +60,7 @@ public record ComposeHome(String project, String directory, List<String> files, 
         if (!redirected.isEmpty()) {
             return new ComposeHome(project, directory, List.of(directory + "/" + redirected), List.of(), shared);
         }
-        List<String> standard = standardFiles(host.list(directory)).stream()
+        List<String> standard = ComposeFiles.defaults(host.list(directory)::contains).stream()
                 .map(name -> directory + "/" + name)
                 .toList();
         if (!directory.equals(formerDirectory) || !host.missing(files).isEmpty()) {
@@ -81,17 +79,6 @@ public record ComposeHome(String project, String directory, List<String> files, 
                         .split(",", -1))
                 .filter(path -> !path.isEmpty())
                 .map(path -> MountLabels.normalized(path.startsWith("/") ? path : directory + "/" + path))
-                .toList();
-    }
-
-    /** Returns the files that Docker Compose chooses among a directory's entries. */
-    static List<String> standardFiles(Collection<String> entries) {
-        return Stream.concat(
-                        STANDARD_FILES.stream().filter(entries::contains).limit(1),
-                        STANDARD_FILES.stream()
-                                .map(name -> name.replace(".", ".override."))
-                                .filter(entries::contains)
-                                .limit(1))
                 .toList();
     }
 

@@ -1,5 +1,6 @@
 package io.skep.cli.leave;
 
+import io.skep.compose.file.ComposeFiles;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.volume.VolumeExportQuery;
 import io.skep.apitypes.volume.VolumeRoutes;
@@ -71,7 +72,7 @@ final class StackReturn {
         this.gathering = new DataGathering(context.manager(), cluster, stack, context.nodeId());
         this.file = ReturnedMounts.freeName(
                 taken,
-                ComposeHome.standardFiles(taken).isEmpty()
+                ComposeFiles.defaults(taken::contains).isEmpty()
                                 && !home.shared()
                                 && home.files().isEmpty()
                         ? "compose"

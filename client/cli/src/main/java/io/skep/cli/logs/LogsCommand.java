@@ -79,7 +79,7 @@ public final class LogsCommand implements Callable<Integer> {
     }
 
     private void search(ApiClient api) throws IOException {
-        String stack = proxy && names.isEmpty() ? null : project.stack(raw);
+        String stack = proxy && names.isEmpty() ? null : project.stack(raw, daemon::connect);
         ServiceResolver resolver = names.isEmpty() ? null : resolver(api, stack);
         List<String> selected = new ArrayList<>();
         for (String name : names) {

@@ -1,5 +1,7 @@
 package io.skep.cli.service;
 
+import io.skep.http.EngineConnection;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.stack.StackFileOptions;
@@ -34,12 +36,12 @@ public final class ProjectOptions {
     private List<String> variableFiles = new ArrayList<>();
 
     /** Returns the name of the project's stack, or null outside a project. */
-    public @Nullable String stack(CommandContext terminal) throws IOException {
+    public @Nullable String stack(CommandContext terminal, EngineConnection.Dialer daemon) throws IOException {
         if (name.isEmpty() && !terminal.isLocal()) {
             return null;
         }
         return name.isEmpty()
-                ? new StackFileOptions(files, directory, variableFiles).projectName(terminal.environment())
+                ? new StackFileOptions(files, directory, variableFiles).projectName(terminal.environment(), new ExistingStacks(daemon))
                 : name;
     }
 
@@ -75,6 +77,6 @@ public final class ProjectOptions {
 
     /** Lists the cluster's services, to resolve names among them. */
     public ServiceResolver resolver(CommandContext terminal, ApiClient api) throws IOException {
-        return new ServiceResolver(api, stack(terminal));
+        return new ServiceResolver(api, stack(terminal, api::connect));
     }
 }

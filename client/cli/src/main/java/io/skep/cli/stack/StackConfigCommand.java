@@ -1,5 +1,8 @@
 package io.skep.cli.stack;
 
+import java.util.List;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.compose.file.ComposeProject;
@@ -42,7 +45,8 @@ final class StackConfigCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         return StackFindings.report(terminal.err(), diagnostics -> {
-            ComposeProject project = files.load(terminal.environment(), diagnostics);
+            ExistingStacks stacks = new ExistingStacks(() -> new DaemonClient(terminal, null, null).connect());
+            ComposeProject project = files.load(terminal.environment(), stacks.ifReachable(), List.of(), diagnostics);
             if (!quiet) {
                 terminal.out().print(format.isJson() ? JsonText.compact(project.document()) + "\n" : project.toYaml());
                 terminal.out().flush();

@@ -1,5 +1,6 @@
 package io.skep.cli.stack;
 
+import io.skep.compose.deploy.ExistingStacks;
 import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.cli.command.CommandContext;
@@ -60,7 +61,7 @@ final class StackDiffCommand implements Callable<Integer> {
         Comparison comparison;
         try (StackApi api = cluster.connect(terminal)) {
             comparison = StackFindings.report(terminal.err(), diagnostics -> {
-                ComposeProject project = files.load(terminal.environment(), cluster.services(), diagnostics);
+                ComposeProject project = files.load(terminal.environment(), new ExistingStacks(api::connect), cluster.services(), diagnostics);
                 StackModel stack = files.convert(api, project, cluster.services(), diagnostics);
                 DiffRedactor redactor = new DiffRedactor(project.variables(), terminal.environment());
                 if (build) {

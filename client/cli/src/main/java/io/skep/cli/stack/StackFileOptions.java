@@ -1,5 +1,8 @@
 package io.skep.cli.stack;
 
+import java.util.function.UnaryOperator;
+import io.skep.compose.file.ProjectIdentity.Stacks;
+import io.skep.compose.file.ProjectIdentity;
 import io.skep.compose.deploy.CommandSites;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.StackApi;
@@ -116,19 +119,19 @@ public final class StackFileOptions {
     }
 
     /** Returns the name under which the files are deployed, or null if there are none. They need not be complete. */
-    public @Nullable String projectName(Map<String, String> environment) throws IOException {
+    public @Nullable String projectName(Map<String, String> environment, Stacks stacks) throws IOException {
         if (!exist(environment) && (directory == null || searchesParents)) {
             String given = variablesOutsideProject(environment).getOrDefault(ComposeLoader.PROJECT_NAME, "");
             return given.isEmpty() ? null : given;
         }
         Diagnostics diagnostics = new Diagnostics();
-        return ComposeLoader.name(input(environment, diagnostics), diagnostics);
+        return ComposeLoader.name(input(environment, stacks, diagnostics), diagnostics);
     }
 
     /** Returns whether any Compose file is named or found. */
     public boolean exist(Map<String, String> environment) throws IOException {
         return !files.isEmpty()
-                || !defaultFiles().isEmpty()
+                || defaultDirectory() != null
                 || !ComposeFiles.listed(variablesOutsideProject(environment), File.pathSeparator)
                         .isEmpty();
     }
@@ -153,38 +156,41 @@ public final class StackFileOptions {
                 : read(variableFiles);
     }
 
-    ComposeProject load(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
-        return load(environment, List.of(), diagnostics);
-    }
-
     /** Reads the files, with the profiles of these services active too. */
-    ComposeProject load(Map<String, String> environment, List<String> services, Diagnostics diagnostics)
+    ComposeProject load(Map<String, String> environment, Stacks stacks, List<String> services, Diagnostics diagnostics)
             throws IOException {
-        return ComposeLoader.load(input(environment, diagnostics), services, diagnostics);
+        return ComposeLoader.load(input(environment, stacks, diagnostics), services, diagnostics);
     }
 
-    public ComposeInput input(Map<String, String> environment, Diagnostics diagnostics) throws IOException {
-        List<ComposeSource> variableSources = variableSources();
-        Map<String, String> variables = environment;
-        List<String> paths = files;
-        if (paths.isEmpty()) {
-            ProjectFiles start = new LocalProjectFiles(start());
-            variables = ComposeFiles.variables(start, variableSources, environment, diagnostics);
-            List<String> listed = ComposeFiles.listed(variables, File.pathSeparator);
-            paths = listed.isEmpty() ? defaultFiles() : located(listed, start);
-        }
-        if (paths.isEmpty()) {
+    public ComposeInput input(Map<String, String> environment, Stacks stacks, Diagnostics diagnostics)
+            throws IOException {
+        ProjectFiles start = new LocalProjectFiles(start());
+        Map<String, String> variables = files.isEmpty()
+                ? ComposeFiles.variables(start, variableSources(), environment, diagnostics)
+                : environment;
+        List<String> listed = files.isEmpty() ? ComposeFiles.listed(variables, File.pathSeparator) : List.of();
+        List<String> named = listed.isEmpty() ? files : located(listed, start);
+        ProjectFiles home = named.isEmpty() ? defaultDirectory() : null;
+        if (named.isEmpty() && home == null) {
             throw new IOException("found no compose.yaml or docker-compose.yml; name a file with -c");
         }
+        UnaryOperator<List<String>> paths = defaults ->
+                home == null ? named : defaults.stream().map(home::describe).toList();
+        ProjectIdentity identity = ProjectIdentity.choose(
+                home, defaults -> ComposeLoader.names(input(name, paths.apply(defaults), variables)), stacks);
+        return input(name.isEmpty() ? identity.name() : name, paths.apply(identity.files()), variables);
+    }
+
+    private ComposeInput input(String stack, List<String> paths, Map<String, String> variables) throws IOException {
         // A pipe, as from <(envsubst), is in no project's directory.
         Path first = Path.of(paths.getFirst());
         Path parent = Files.isRegularFile(first) && !first.startsWith("/dev") ? first.getParent() : null;
         Path base = directory != null ? directory : Objects.requireNonNullElse(parent, HERE);
         return new ComposeInput(
-                name,
+                stack,
                 read(paths),
                 new LocalProjectFiles(base),
-                variableSources,
+                variableSources(),
                 variables,
                 Set.copyOf(profiles),
                 Set.copyOf(ignored));
@@ -222,17 +228,18 @@ public final class StackFileOptions {
                 .toList();
     }
 
-    private List<String> defaultFiles() {
+    private @Nullable ProjectFiles defaultDirectory() {
         for (Path path = start();
                 path != null;
                 path = path.toAbsolutePath().normalize().getParent()) {
             ProjectFiles candidate = new LocalProjectFiles(path);
-            List<String> found = ComposeFiles.defaults(candidate);
-            if (!found.isEmpty() || !searchesParents) {
-                return found.stream().map(candidate::describe).toList();
+            if (!ComposeFiles.defaults(candidate).isEmpty()) {
+                return candidate;
+            } else if (!searchesParents) {
+                break;
             }
         }
-        return List.of();
+        return null;
     }
 
     private List<ComposeSource> read(List<String> paths) throws IOException {

@@ -89,7 +89,7 @@ final class StackRemoveCommand implements Callable<Integer> {
         // A script's list of names may have been empty by mistake.
         boolean keepsData = names.isEmpty() && (confirmed || !CommandContext.hasTerminal());
         if (names.isEmpty()) {
-            names = List.of(StackTarget.ofDirectory(terminal));
+            names = List.of(StackTarget.ofDirectory(terminal, daemon));
         }
         try (StackApi api = new StackApi(daemon::connect)) {
             StackRemoval removal = new StackRemoval(api, terminal.clock(), output::print);

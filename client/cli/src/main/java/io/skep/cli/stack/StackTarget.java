@@ -1,5 +1,9 @@
 package io.skep.cli.stack;
 
+import io.skep.compose.file.ProjectIdentity.Stacks;
+import java.util.Objects;
+import java.util.List;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.compose.deploy.StackApi;
@@ -29,14 +33,19 @@ public final class StackTarget {
     }
 
     public String name(CommandContext terminal) throws IOException {
-        return name != null ? name : ofDirectory(terminal);
+        return name != null ? name : ofDirectory(terminal, daemon);
     }
 
-    static String ofDirectory(CommandContext terminal) throws IOException {
+    static String ofDirectory(CommandContext terminal, DaemonClient daemon) throws IOException {
+        StackFileOptions files = new StackFileOptions();
+        // The files are checked first, so that the error of an unreachable cluster is not taken for theirs.
+        requireValid(files, terminal);
+        return Objects.requireNonNull(files.projectName(terminal.environment(), new ExistingStacks(daemon::connect)));
+    }
+
+    private static void requireValid(StackFileOptions files, CommandContext terminal) throws IOException {
         try {
-            return new StackFileOptions()
-                    .load(terminal.environment(), new Diagnostics())
-                    .name();
+            var _ = files.load(terminal.environment(), Stacks.NONE, List.of(), new Diagnostics());
         } catch (IOException e) {
             throw new IOException(
                     "this directory has no valid Compose file to take the stack's name from; name one from skep stack ls",

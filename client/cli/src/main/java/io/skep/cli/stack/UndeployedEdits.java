@@ -1,5 +1,6 @@
 package io.skep.cli.stack;
 
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.RegistryLogins;
@@ -34,7 +35,7 @@ public final class UndeployedEdits {
             if (!terminal.isLocal() || !files.exist(terminal.environment())) {
                 return List.of();
             }
-            ComposeProject project = files.load(terminal.environment(), services, unreported);
+            ComposeProject project = files.load(terminal.environment(), new ExistingStacks(daemon::connect), services, unreported);
             StackModel stack =
                     ServiceSelection.only(files.convert(api, project, List.of(), unreported), Set.copyOf(services));
             ShippingOptions shipping = new ShippingOptions(

@@ -1,5 +1,6 @@
 package io.skep.cli.volume;
 
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.apitypes.volume.ClusterVolumeList;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
@@ -99,7 +100,7 @@ public final class VolumeNames {
                 new StackFileOptions(List.of(), null, List.of()).asCompose("", List.of("*"), List.of(), true);
         Diagnostics diagnostics = new Diagnostics();
         return terminal.isLocal() && files.exist(terminal.environment())
-                ? ComposeLoader.load(files.input(terminal.environment(), diagnostics), diagnostics)
+                ? ComposeLoader.load(files.input(terminal.environment(), new ExistingStacks(api::connect), diagnostics), diagnostics)
                 : null;
     }
 

@@ -1,5 +1,6 @@
 package io.skep.compose.commit;
 
+import io.skep.compose.deploy.ExistingStacks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.apitypes.stack.StackFiles;
@@ -153,6 +154,7 @@ final class CommitDeployment {
                 request.composeFiles(),
                 envFile,
                 new SopsDecryptor(request.ageKeys(), redactor::add),
+                new ExistingStacks(api::connect),
                 diagnostics);
     }
 

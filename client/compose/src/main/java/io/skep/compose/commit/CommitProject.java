@@ -1,5 +1,6 @@
 package io.skep.compose.commit;
 
+import io.skep.compose.file.ProjectIdentity;
 import io.skep.compose.file.ComposeFiles;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
@@ -41,6 +42,7 @@ record CommitProject(ComposeProject project, CheckoutFiles files) {
             List<String> composeFiles,
             byte[] envFile,
             SopsDecryptor sops,
+            ProjectIdentity.Stacks stacks,
             Diagnostics diagnostics)
             throws IOException {
         Map<String, String> environment = new HashMap<>(ComposeLoader.parseVariables(
@@ -59,7 +61,7 @@ record CommitProject(ComposeProject project, CheckoutFiles files) {
         if (paths.isEmpty() && names.isEmpty()) {
             CheckoutFiles start = new CheckoutFiles(checkout, directory, sops);
             environment = ComposeFiles.variables(start, List.of(), environment, diagnostics);
-            names = unnamedFiles(start, environment);
+            names = unnamedFiles(stack, stacks, start, environment);
         }
         for (String name : names) {
             paths.add(ProjectPaths.resolve(directory, name));
@@ -76,11 +78,11 @@ record CommitProject(ComposeProject project, CheckoutFiles files) {
                 files);
     }
 
-    private static List<String> unnamedFiles(CheckoutFiles directory, Map<String, String> variables)
+    private static List<String> unnamedFiles(String stack, ProjectIdentity.Stacks stacks, CheckoutFiles directory, Map<String, String> variables)
             throws IOException {
         List<String> listed = ComposeFiles.listed(variables, ":");
         ComposeFiles.requireListed(directory, listed);
-        List<String> names = listed.isEmpty() ? ComposeFiles.defaults(directory) : listed;
+        List<String> names = listed.isEmpty() ? ProjectIdentity.choose(directory, _ -> List.of(stack), stacks).files() : listed;
         if (names.isEmpty()) {
             throw new IOException("the commit has no compose.yaml or docker-compose.yml in \"" + directory.describe(".")
                     + "\"; add one, or follow the stack with another --path");

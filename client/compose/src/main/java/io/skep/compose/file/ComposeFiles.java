@@ -1,5 +1,7 @@
 package io.skep.compose.file;
 
+import java.util.function.UnaryOperator;
+import java.util.function.Predicate;
 import io.skep.compose.file.Diagnostic.Severity;
 import io.skep.yaml.YamlException;
 import java.io.IOException;
@@ -17,22 +19,38 @@ public final class ComposeFiles {
     public static final String VARIABLE = "COMPOSE_FILE";
     public static final int COUNT_MAX = 100;
 
-    private static final List<String> DEFAULT_NAMES =
-            List.of("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml");
+    /** Docker Compose's order of preference, for the main file and for its override. */
+    private static final List<List<String>> DEFAULT_NAMES = List.of(
+            List.of("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"),
+            List.of(
+                    "compose.override.yml",
+                    "compose.override.yaml",
+                    "docker-compose.override.yml",
+                    "docker-compose.override.yaml"));
 
     private ComposeFiles() {}
 
     /** Returns the default file of a directory and its override file, or none if the first is missing. */
     public static List<String> defaults(ProjectFiles directory) {
-        if (DEFAULT_NAMES.stream().noneMatch(name -> directory.kind(name).isFile())) {
-            return List.of();
-        }
-        return Stream.of(".", ".override.")
-                .flatMap(infix -> DEFAULT_NAMES.stream()
-                        .map(name -> name.replace(".", infix))
-                        .filter(name -> directory.kind(name).isFile())
-                        .limit(1))
-                .toList();
+        return defaults(name -> directory.kind(name).isFile());
+    }
+
+    /** The same for a directory that has the matching files. */
+    public static List<String> defaults(Predicate<String> exists) {
+        return choose(exists, UnaryOperator.identity());
+    }
+
+    /** Returns what Skep chose up to release 0.5.0, which preferred {@code .yaml} everywhere. */
+    static List<String> formerDefaults(ProjectFiles directory) {
+        return choose(name -> directory.kind(name).isFile(), Stream::sorted);
+    }
+
+    private static List<String> choose(Predicate<String> exists, UnaryOperator<Stream<String>> order) {
+        return DEFAULT_NAMES.getFirst().stream().noneMatch(exists)
+                ? List.of()
+                : DEFAULT_NAMES.stream()
+                        .flatMap(names -> order.apply(names.stream()).filter(exists).limit(1))
+                        .toList();
     }
 
     /**

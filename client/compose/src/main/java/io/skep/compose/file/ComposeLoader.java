@@ -1,5 +1,6 @@
 package io.skep.compose.file;
 
+import java.util.regex.Pattern;
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.compose.file.Diagnostic.Severity;
 import io.skep.yaml.YamlException;
@@ -13,7 +14,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class ComposeLoader {
     private static final int DEPTH_MAX = 16;
     public static final String PROJECT_NAME = "COMPOSE_PROJECT_NAME";
+    private static final Pattern VALID_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]*");
     private static final List<String> WORKLOADS = List.of("services", "jobs");
 
     /** What a job does not take from a service that it extends. */
@@ -79,16 +80,36 @@ public final class ComposeLoader {
         }
     }
 
-    /** Returns the default name of a project, without resolving its services. */
+    /** Returns the name of a project, without resolving its services. */
     public static String name(ComposeInput input, Diagnostics diagnostics) throws ComposeException {
         try {
             ComposeLoader loader = new ComposeLoader(input, diagnostics);
-            String name = loader.defaultName(loader.projectVariables());
+            String name = input.name().isEmpty() ? loader.defaultName(loader.projectVariables()) : input.name();
             diagnostics.requireNoErrors();
             return name;
         } catch (YamlException e) {
             diagnostics.add(Severity.ERROR, e.position(), "", e.reason());
             throw new ComposeException(diagnostics.all());
+        }
+    }
+
+    /**
+     * Returns the names that a project may have: the given one, or else {@code name} as it is written, and the default.
+     * Invalid files give none, and loading them says why.
+     */
+    public static List<String> names(ComposeInput input) {
+        if (!input.name().isEmpty()) {
+            return List.of(input.name());
+        }
+        try {
+            ComposeLoader loader = new ComposeLoader(input, new Diagnostics());
+            Map<String, String> variables = loader.projectVariables();
+            return Stream.of(loader.writtenName(variables), loader.defaultName(variables))
+                    .filter(VALID_NAME.asMatchPredicate())
+                    .distinct()
+                    .toList();
+        } catch (YamlException _) {
+            return List.of();
         }
     }
 
@@ -112,7 +133,7 @@ public final class ComposeLoader {
         Map<String, String> variables = projectVariables();
         String defaultName = defaultName(variables);
         String name = input.name().isEmpty() ? defaultName : input.name();
-        if (!name.matches("[A-Za-z0-9][A-Za-z0-9_-]*")) {
+        if (!VALID_NAME.matcher(name).matches()) {
             throw start().error("invalid stack name \"" + name + "\": expected letters, digits, - and _");
         }
         variables.put(PROJECT_NAME, name);
@@ -163,6 +184,16 @@ public final class ComposeLoader {
     }
 
     private String defaultName(Map<String, String> variables) throws YamlException {
+        String name = writtenName(variables);
+        if (name.isEmpty()) {
+            return directoryName(files);
+        }
+        // A name without any valid character is reported as it is.
+        String normalized = ProjectIdentity.normalized(name);
+        return name.equals(variables.get(PROJECT_NAME)) || normalized.isEmpty() ? name : normalized;
+    }
+
+    private String writtenName(Map<String, String> variables) throws YamlException {
         String name = variables.getOrDefault(PROJECT_NAME, "");
         for (Mapping document : name.isEmpty() ? documents(input.sources()).reversed() : List.<Mapping>of()) {
             YamlValue given = name.isEmpty() ? document.get("name") : null;
@@ -176,14 +207,11 @@ public final class ComposeLoader {
                 }
             }
         }
-        return !name.isEmpty() ? name : directoryName(files);
+        return name;
     }
 
     static String directoryName(ProjectFiles files) {
-        return files.absolute(".")
-                .toLowerCase(Locale.ROOT)
-                .replaceAll(".*[/\\\\]|[^a-z0-9_-]", "")
-                .replaceAll("^[_-]+", "");
+        return ProjectIdentity.normalized(files.absolute(".").replaceAll(".*[/\\\\]", ""));
     }
 
     private static List<Mapping> documents(List<ComposeSource> sources) throws YamlException {

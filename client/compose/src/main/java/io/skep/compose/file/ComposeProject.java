@@ -42,7 +42,8 @@ public record ComposeProject(
     /** Returns whether the name is that of the directory or the files, so that it may have changed unintentionally. */
     public boolean namesItself() {
         return name.equals(ComposeLoader.directoryName(files))
-                || name.equals(root.get("name").text());
+                || name.equals(root.get("name").text())
+                || name.equals(ProjectIdentity.normalized(root.get("name").text()));
     }
 
     /** Returns a project in which each mount has the source that a function returns for it. */

@@ -1,5 +1,6 @@
 package io.skep.compose.commit;
 
+import io.skep.compose.file.ProjectIdentity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -177,6 +178,7 @@ class CommitDeploymentTest {
                 List.of(),
                 new byte[0],
                 new SopsDecryptor(List.of(), _ -> {}),
+                ProjectIdentity.Stacks.NONE,
                 new Diagnostics());
     }
 

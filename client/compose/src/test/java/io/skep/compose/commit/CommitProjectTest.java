@@ -1,5 +1,6 @@
 package io.skep.compose.commit;
 
+import io.skep.compose.file.ProjectIdentity;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -209,6 +210,7 @@ class CommitProjectTest {
                 List.of(files),
                 variables.getBytes(UTF_8),
                 new SopsDecryptor(List.of(), _ -> {}),
+                ProjectIdentity.Stacks.NONE,
                 found);
     }
 

@@ -675,6 +675,37 @@ class ComposeDeployTest {
     }
 
     @Test
+    void aStackKeepsItsNameAndItsFileAsLongAsItsData() throws IOException {
+        String yaml = """
+                name: MyApp
+                services:
+                  web:
+                    image: bb:1
+                    command: sh -c 'echo %s >>/data/rows; exec sleep 3600'
+                    stop_grace_period: 100ms
+                    volumes: ["data:/data"]
+                    deploy: {update_config: {monitor: 500ms}, placement: {constraints: [node.role == manager]}}
+                volumes: {data: {}}
+                """;
+        Path former = write("capitals/docker-compose.yaml", yaml.formatted("yaml"));
+        write("capitals/docker-compose.yml", yaml.formatted("yml"));
+        String directory = "--project-directory=" + former.getParent();
+        // What release 0.5.0 made of this directory.
+        stack("deploy", former, "MyApp").expect();
+
+        assertThat(skep("stack", "deploy", directory).expect()).contains("Stack MyApp is up to date");
+        skep("stack", "rm", "MyApp").expect();
+        skep("compose", directory, "up", "-d").expect();
+        assertThat(manager.docker("exec", "MyApp_web.1", "cat", "/data/rows").expect()).isEqualTo("yaml\nyaml");
+
+        skep("stack", "rm", "MyApp", "--volumes", "--yes").expect();
+        skep("stack", "deploy", directory).expect();
+        assertThat(skep("stack", "deploy", directory).expect()).contains("Stack myapp is up to date");
+        assertThat(manager.docker("exec", "myapp_web.1", "cat", "/data/rows").expect()).isEqualTo("yml");
+        skep("stack", "rm", "myapp", "--volumes", "--yes").expect();
+    }
+
+    @Test
     void anOperatorDeploysFailsAndRollsBack() throws IOException {
         skep("access", "socket", "team", "--role", "operator", "--stack", "team")
                 .expect();

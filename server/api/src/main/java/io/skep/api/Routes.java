@@ -115,15 +115,12 @@ public final class Routes {
             EngineInfo engine, SwarmNode node, EventBuffer events, @Nullable Engine containers, VerdictCache verdicts) {
         EngineProvider engineProvider = new EngineProvider(containers);
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
-        Router router = of(engine, node, events, engineProvider, engineProvider, surveyor);
+        Supplier<CallerPermissions> permissions =
+                () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance());
+        Router router = of(engine, node, events, engineProvider, engineProvider, surveyor, permissions);
         new ClusterVolumeEndpoints(new ClusterProvider(node), surveyor, () -> true).addTo(router);
         new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(node)).addTo(router);
-        addFilesAndHistory(
-                router,
-                engine,
-                node,
-                verdicts,
-                () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()));
+        addFilesAndHistory(router, engine, node, verdicts, permissions);
         new RegistryEndpoints(node, node, engineProvider, RegistryPermissions.ALL).addTo(router);
         new RegistryAdminEndpoints(new ClusterProvider(node), engineProvider, node.registryPeers()).addTo(router);
         new EventEndpoints(new ClusterProvider(node), events, _ -> true).addTo(router);
@@ -138,7 +135,6 @@ public final class Routes {
                         () -> CallerPermissions.of(Access.getDefaultInstance(), ApiCaller.getDefaultInstance()))
                 .addTo(router);
         new FileTreeEndpoints(node, _ -> true).addTo(router);
-        new StackSourceEndpoints(new ClusterProvider(node), _ -> true).addTo(router);
         new StackImageEndpoints(
                         new ClusterProvider(node),
                         engineProvider,
@@ -188,10 +184,11 @@ public final class Routes {
         EngineProvider networks = new EngineProvider(containers, isAdministrator);
         SwarmNode seen = new AuthorizedNode(node, caller);
         VolumeSurveyor surveyor = new VolumeSurveyor(new ClusterProvider(node));
-        Router router = of(engine, seen, events, networks, engineProvider, surveyor);
+        Supplier<CallerPermissions> permissions = () -> CallerPermissions.of(node.access(), caller);
+        Router router = of(engine, seen, events, networks, engineProvider, surveyor, permissions);
         new ClusterVolumeEndpoints(new ClusterProvider(seen), surveyor, isAdministrator).addTo(router);
         new ProjectNodeEndpoint(new ClusterProvider(node), new ClusterProvider(seen)).addTo(router);
-        addFilesAndHistory(router, engine, node, verdicts, () -> CallerPermissions.of(node.access(), caller));
+        addFilesAndHistory(router, engine, node, verdicts, permissions);
         new RegistryEndpoints(node, seen, engineProvider, RegistryPermissions.ofCaller(node::access, caller))
                 .addTo(router);
         // Replicas are counted on all managers, including those hidden from the caller.
@@ -223,7 +220,6 @@ public final class Routes {
         Predicate<String> operatesStack = stack ->
                 CallerPermissions.of(node.access(), caller).roleForStack(stack).getNumber() >= Role.OPERATOR_VALUE;
         new FileTreeEndpoints(node, operatesStack).addTo(router);
-        new StackSourceEndpoints(new ClusterProvider(seen), operatesStack).addTo(router);
         new FeatureEndpoints(node).addTo(router);
         new SettingProgressEndpoints(node).addTo(router);
         new FloatingAddressEndpoints(new ClusterProvider(seen), node).addTo(router);
@@ -305,7 +301,8 @@ public final class Routes {
             EventBuffer events,
             EngineProvider networks,
             EngineProvider engineProvider,
-            VolumeSurveyor surveyor) {
+            VolumeSurveyor surveyor,
+            Supplier<CallerPermissions> permissions) {
         Router router = new Router();
         ClusterProvider clusterProvider = new ClusterProvider(node);
         new SystemEndpoints(engine, node, events, engineProvider).addTo(router);
@@ -321,7 +318,9 @@ public final class Routes {
         new ServiceEndpoints(clusterProvider, surveyor).addTo(router);
         new JobEndpoints(clusterProvider).addTo(router);
         new StackCheckEndpoints(clusterProvider, surveyor.dataChanges()).addTo(router);
-        new StackUpdateEndpoints(clusterProvider, surveyor).addTo(router);
+        StackSourceEndpoints sources = new StackSourceEndpoints(clusterProvider, permissions);
+        sources.addTo(router);
+        new StackUpdateEndpoints(clusterProvider, surveyor, sources).addTo(router);
         new StackProgressEndpoints(clusterProvider, surveyor.dataChanges()::state).addTo(router);
         new OneOffEndpoint(clusterProvider, surveyor).addTo(router);
         new TaskEndpoints(clusterProvider).addTo(router);

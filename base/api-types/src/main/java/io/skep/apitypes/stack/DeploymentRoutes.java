@@ -71,7 +71,7 @@ public final class DeploymentRoutes {
 
     /**
      * Returns the <a href="../guides/dashboard.md#stored-files-and-the-editor">stored files</a> of a stack, with their
-     * variables, to its operators.
+     * variables, to its operators. Only administrators get the variables that the files do not use.
      */
     public static final ApiRoute<StoredSource.Query, None, StoredSource> SOURCE = ApiRoute.of(
                     "GET", "/skep/stacks/{name}/source")

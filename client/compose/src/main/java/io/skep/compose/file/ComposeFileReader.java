@@ -1,5 +1,6 @@
 package io.skep.compose.file;
 
+import io.skep.common.variables.Interpolation;
 import io.skep.common.EditDistance;
 import io.skep.compose.file.ComposeNode.Effect;
 import io.skep.compose.file.Diagnostic.Severity;

@@ -1,5 +1,6 @@
 package io.skep.compose.file;
 
+import io.skep.common.variables.Interpolation;
 import java.util.regex.Pattern;
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.compose.file.Diagnostic.Severity;

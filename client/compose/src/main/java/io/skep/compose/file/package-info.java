@@ -2,7 +2,7 @@
  * Reads Compose files into one validated tree in the long syntax.
  *
  * <p>The resource {@code keys.txt} lists every key. Start with {@link ComposeLoader}, {@link ComposeFileReader} and
- * {@link Interpolation}.
+ * {@link DotEnv}.
  */
 @NullMarked
 package io.skep.compose.file;

@@ -1,5 +1,6 @@
 package io.skep.compose.file;
 
+import io.skep.common.variables.Interpolation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 

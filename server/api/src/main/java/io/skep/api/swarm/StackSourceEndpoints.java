@@ -1,5 +1,8 @@
 package io.skep.api.swarm;
 
+import io.skep.wire.AccessRule.Role;
+import io.skep.control.access.CallerPermissions;
+import io.skep.api.source.OperatorFiles;
 import com.google.protobuf.ByteString;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
@@ -19,18 +22,19 @@ import io.skep.control.update.StackSources;
 import io.skep.store.ClusterState;
 import io.skep.wire.StackSource;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Reads and replaces the stored Compose files of stacks. */
 public final class StackSourceEndpoints {
     private final ClusterProvider clusterProvider;
-    private final Predicate<String> operatesStack;
+    private final Supplier<CallerPermissions> permissions;
 
-    /** Creates the endpoints for a caller, who administers or operates the stacks that the predicate matches. */
-    public StackSourceEndpoints(ClusterProvider clusterProvider, Predicate<String> operatesStack) {
+    /** Creates the endpoints for a caller, who sees the cluster through the provider. */
+    public StackSourceEndpoints(ClusterProvider clusterProvider, Supplier<CallerPermissions> permissions) {
         this.clusterProvider = clusterProvider;
-        this.operatesStack = operatesStack;
+        this.permissions = permissions;
     }
 
     public void addTo(Router router) {
@@ -38,15 +42,17 @@ public final class StackSourceEndpoints {
                 DeploymentRoutes.SOURCE,
                 call -> show(call.path("name"), call.query().deployment()));
         router.add(DeploymentRoutes.PUT_SOURCE, call -> {
+            StackSource.Request request = toRequest(call.path("name"), call.body());
             clusterProvider.execute(command -> command.getChangeStackUpdateBuilder()
                     .setStack(call.path("name"))
-                    .setPutSource(toRequest(call.body())));
+                    .setPutSource(request));
             return None.NONE;
         });
     }
 
-    private StoredSource show(String stack, String deployment) throws IOException {
-        if (!operatesStack.test(stack)) {
+    private StoredSource show(String stack, String deployment) {
+        CallerPermissions rights = permissions.get();
+        if (rights.roleForStack(stack).getNumber() < Role.OPERATOR_VALUE) {
             throw new ApiException(403, "access denied: only the operators of stack " + stack + " may read its files");
         } else if (!deployment.matches("[0-9]{0,18}")) {
             throw new ApiException(400, "invalid value for deployment: expected a number");
@@ -60,14 +66,21 @@ public final class StackSourceEndpoints {
         }
         return new StoredSource(
                 number,
-                JsonDecoder.read(
-                        StackFiles.class, JsonView.read(source.getFiles().toByteArray())),
+                rights.isAdministrator() ? files(source) : OperatorFiles.shown(files(source)),
                 source.getEditsList().stream()
                         .map(StackSourceEndpoints::describe)
                         .toList(),
                 StackSources.otherChanges(history, source, number).stream()
                         .map(entry -> StackUpdateEndpoints.describe(state, entry, null, null))
                         .toList());
+    }
+
+    private static StackFiles files(StackSource source) {
+        try {
+            return JsonDecoder.read(StackFiles.class, JsonView.read(source.getFiles().toByteArray()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static StoredSource.Edit describe(StackSource.Edit edit) {
@@ -79,13 +92,13 @@ public final class StackSourceEndpoints {
                         .toList());
     }
 
-    static StackSource.Request toRequest(SourceUpdate update) {
+    StackSource.Request toRequest(String stack, SourceUpdate update) {
         if (update.project().contentBytes() > StackFiles.BYTES_MAX) {
             throw new ApiException(
                     400, "the files exceed the limit of " + ByteSizes.format(StackFiles.BYTES_MAX) + "; omit some");
         }
         StackSource.Request.Builder request = StackSource.Request.newBuilder()
-                .setFiles(ByteString.copyFrom(JsonOut.of(update.project())))
+                .setFiles(ByteString.copyFrom(JsonOut.of(withHiddenLines(stack, update.project()))))
                 .setPartial(update.partial());
         if (update.edited()) {
             StackSource.Edit.Builder edit = request.getEditBuilder();
@@ -95,5 +108,15 @@ public final class StackSourceEndpoints {
                             .addAllFields(change.fields()));
         }
         return request.build();
+    }
+
+    private StackFiles withHiddenLines(String stack, StackFiles submitted) {
+        if (permissions.get().isAdministrator()) {
+            return submitted;
+        }
+        ClusterState state = clusterProvider.cluster().read();
+        StackHistory history = new StackHistory(state, stack);
+        StackSource source = StackSources.of(state, stack, history, StackSources.current(history));
+        return source == null ? submitted : OperatorFiles.merged(files(source), submitted);
     }
 }

@@ -60,8 +60,10 @@ public final class StackUpdateEndpoints {
 
     private final ClusterProvider clusterProvider;
     private final VolumeSurveyor surveyor;
+    private final StackSourceEndpoints sources;
 
-    public StackUpdateEndpoints(ClusterProvider clusterProvider, VolumeSurveyor surveyor) {
+    public StackUpdateEndpoints(ClusterProvider clusterProvider, VolumeSurveyor surveyor, StackSourceEndpoints sources) {
+        this.sources = sources;
         this.clusterProvider = clusterProvider;
         this.surveyor = surveyor;
     }
@@ -152,7 +154,7 @@ public final class StackUpdateEndpoints {
             throw new ApiException(400, "a safe update is always undone if it fails; set Plain, or omit KeepFailed");
         }
         if (in.source() != null) {
-            request.setSource(StackSourceEndpoints.toRequest(in.source()));
+            request.setSource(sources.toRequest(call.path("name"), in.source()));
         }
         if (in.objects() != null) {
             request.getObjectsBuilder()

@@ -1,5 +1,7 @@
 package io.skep.e2e.dashboard;
 
+import io.skep.e2e.lab.SkepCli;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
@@ -225,6 +227,42 @@ class StoredFilesTest {
                 .contains("access denied")
                 .doesNotContain("compose.yaml");
         assertThat(request("other", "-X", "PUT", "--json", "{}")).contains("access denied");
+    }
+
+    @Test
+    void anOperatorGetsOnlyTheVariablesInUse() throws IOException {
+        Path project = Files.createDirectory(lab.state().resolve("team"));
+        String compose = "services: {web: {image: 'bb:1', scale: 0, environment: {TITLE: '${TITLE}'}}}\n";
+        Files.writeString(project.resolve("compose.yaml"), compose);
+        Files.writeString(project.resolve(".env"), "TITLE=one\nOTHER=hunter2\n");
+        stack("deploy", project).expect();
+        manager.skep("access", "grant", "socket:team", "operator", "--stack=team").expect();
+
+        Path copy = fetchAsOperator();
+        assertThat(copy.resolve(".env")).hasContent("TITLE=one");
+        Files.writeString(copy.resolve(".env"), "TITLE=two\n");
+        asOperator("stack", "deploy", "--resolve-image=never", "-c", copy + "/compose.yaml");
+        assertThat(fetch("team").resolve(".env")).hasContent("TITLE=two\nOTHER=hunter2");
+
+        // This changes no service, so only the files are stored.
+        Files.writeString(copy.resolve("compose.yaml"), compose.replace("${TITLE}", "${TITLE}${OTHER}"));
+        asOperator("stack", "deploy", "--resolve-image=never", "-c", copy + "/compose.yaml");
+        Path again = fetchAsOperator();
+        assertThat(again.toFile().list()).containsExactlyInAnyOrder("compose.yaml", ".env");
+        assertThat(again.resolve("compose.yaml")).content().contains("${OTHER}");
+        assertThat(again.resolve(".env")).hasContent("TITLE=two");
+        assertThat(fetch("team").resolve("unused.env")).hasContent("OTHER=hunter2");
+    }
+
+    private Path fetchAsOperator() throws IOException {
+        Path directory = Files.createTempDirectory(lab.state(), "fetched").resolve("team");
+        asOperator("stack", "fetch", "team", "--output", directory.toString());
+        return directory;
+    }
+
+    private void asOperator(String... arguments) {
+        String host = "unix://" + manager.directory() + "/data/sockets/team/docker.sock";
+        SkepCli.run(LabSwarm.SOON, Map.of("DOCKER_HOST", host), List.of(arguments)).expect();
     }
 
     private String source(String socket, String role, String option) {

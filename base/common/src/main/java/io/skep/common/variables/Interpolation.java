@@ -1,5 +1,7 @@
-package io.skep.compose.file;
+package io.skep.common.variables;
 
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -9,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * {@code ?}. A colon before the operator treats an empty variable as unset. The values of variables are not expanded
  * again.
  */
-final class Interpolation {
-    static final int LENGTH_MAX = 1 << 20;
-    static final int DEPTH_MAX = 16;
+public final class Interpolation {
+    public static final int LENGTH_MAX = 1 << 20;
+    public static final int DEPTH_MAX = 16;
 
     private final Function<String, @Nullable String> variables;
     private final Consumer<String> unset;
@@ -28,7 +30,7 @@ final class Interpolation {
      * @param unset gets the name of each variable that has no value and no default
      * @throws IllegalArgumentException for invalid syntax, a missing required variable, or an exceeded limit
      */
-    static String expand(String text, Function<String, @Nullable String> variables, Consumer<String> unset) {
+    public static String expand(String text, Function<String, @Nullable String> variables, Consumer<String> unset) {
         if (text.indexOf('$') < 0) {
             return text;
         }
@@ -37,7 +39,22 @@ final class Interpolation {
         return interpolation.result.toString();
     }
 
-    static String unsetMessage(String name) {
+    /** Returns the variables that a text refers to, also in defaults that may not apply. */
+    public static Set<String> names(String text) {
+        Set<String> names = new HashSet<>();
+        int at = text.indexOf('$');
+        while (at >= 0) {
+            int start = text.startsWith("${", at) ? at + 2 : at + 1;
+            int end = nameEnd(text, start);
+            if (end > start) {
+                names.add(text.substring(start, end));
+            }
+            at = text.indexOf('$', text.startsWith("$$", at) ? at + 2 : end);
+        }
+        return names;
+    }
+
+    public static String unsetMessage(String name) {
         return "the variable " + name + " is not set, and reads as empty; for a literal dollar sign, write $$";
     }
 

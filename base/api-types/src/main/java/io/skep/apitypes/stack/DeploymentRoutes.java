@@ -78,6 +78,10 @@ public final class DeploymentRoutes {
             .withQuery(StoredSource.Query.class)
             .returns(StoredSource.class);
 
+    /** Lists the removed stacks whose stored files the caller may read, and deploy again. */
+    public static final ApiRoute<None, None, List<RemovedStack>> REMOVED =
+            ApiRoute.of("GET", "/skep/removed-stacks").returnsList(RemovedStack.class);
+
     /** Replaces the files of the current deployment, and changes no service. It needs feature level 7. */
     public static final ApiRoute<None, SourceUpdate, None> PUT_SOURCE = ApiRoute.of("PUT", "/skep/stacks/{name}/source")
             .takes(SourceUpdate.class)

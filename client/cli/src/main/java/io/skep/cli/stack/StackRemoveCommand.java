@@ -1,5 +1,6 @@
 package io.skep.cli.stack;
 
+import io.skep.apitypes.stack.StoredSource;
 import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.status.StatusRoutes;
@@ -104,6 +105,10 @@ final class StackRemoveCommand implements Callable<Integer> {
                                 ? "Volumes are kept; see skep volume ls"
                                 : "Volumes are kept: " + String.join(", ", volumes)
                                         + "; to delete one with its data, run skep volume rm NAME; for all, add --volumes");
+                StoredSource stored = api.source(name);
+                if (stored != null && stored.project() != null) {
+                    output.print("The Compose files stay as long as the data; to get them, run: skep stack fetch " + name);
+                }
                 reportRemoved(api, name);
             }
         }

@@ -100,6 +100,11 @@ public final class StackEdit implements Closeable {
      */
     public StackPlan plan() throws IOException {
         StackModel edited = convert(after, diagnostics);
+        if (request.opened() == null && deployed.specs().isEmpty() && editableFiles(stored) != null) {
+            diagnostics.warning(
+                    edited.origin(),
+                    "a removed stack of this name has left its data, which may need the passwords in its own files; to deploy those, open it under Removed apps");
+        }
         if (replacesNewerFiles()) {
             diagnostics.warning(
                     edited.origin(),

@@ -127,7 +127,10 @@ public final class AuthorizedView implements ClusterState.View {
                     case FollowedStack stack -> FollowPolicy.shown(rights, stack);
                     case StackUpdate update -> StackUpdatePolicy.shown(whole, rights, update);
                     case StackSource source ->
-                        StackUpdatePolicy.denial(whole, rights, source.getStack()) == null ? source : null;
+                        StackUpdatePolicy.denial(whole, rights, source.getStack()) == null
+                                        && (!source.hasRemoval()
+                                                || rights.operatesAs(source.getRemoval().getReadersList(), source.getStack()))
+                                ? source : null;
                     case RegistryImage image ->
                         rights.roleForRepository(RegistryNames.repository(image.getId()))
                                                 .getNumber()

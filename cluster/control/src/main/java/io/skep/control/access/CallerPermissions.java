@@ -136,6 +136,17 @@ public final class CallerPermissions {
         return roleFor(Map.of(STACK_LABEL, stack));
     }
 
+    /** Returns whether a rule for one of these subjects makes the caller an operator of a stack. */
+    boolean operatesAs(List<String> subjects, String stack) {
+        return administrator
+                || rules.stream().anyMatch(rule -> subjects.contains(rule.getSubject()) && operates(rule, stack));
+    }
+
+    /** Returns whether a rule makes its subject an operator of a whole stack. */
+    public static boolean operates(AccessRule rule, String stack) {
+        return best(List.of(rule)).getNumber() >= Role.OPERATOR_VALUE && covers(rule, Map.of(STACK_LABEL, stack));
+    }
+
     private Role roleFor(Map<String, String> labels) {
         return administrator
                 ? Role.ADMIN

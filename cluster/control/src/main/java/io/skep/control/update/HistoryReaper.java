@@ -1,5 +1,8 @@
 package io.skep.control.update;
 
+import java.util.stream.Collectors;
+import io.skep.wire.DataUse;
+import io.skep.wire.DataRecord;
 import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.common.NodeCondition;
 import io.skep.control.model.Loop;
@@ -81,13 +84,22 @@ final class HistoryReaper implements Loop {
             toCheck.add(source.getStack());
         } else if (event.after() == null
                 && event.before() instanceof Service service
-                && state.stackUpdates().size() > 0) {
+                && keepsAny(state)) {
             toCheck.add(StackUpdates.stackOf(service));
-        } else if (event.after() == null
-                && event.before() instanceof VolumeRecord volume
-                && state.stackUpdates().size() > 0) {
+        } else if (event.after() == null && event.before() instanceof VolumeRecord volume && keepsAny(state)) {
             toCheck.add(volume.getStack());
+        } else if (event.before() instanceof DataRecord before && keepsAny(state)) {
+            Set<String> left = event.after() instanceof DataRecord after ? stacks(after) : Set.of();
+            stacks(before).stream().filter(stack -> !left.contains(stack)).forEach(toCheck::add);
         }
+    }
+
+    private static boolean keepsAny(ClusterState state) {
+        return state.stackUpdates().size() > 0 || state.table(Kind.STACK_SOURCE).size() > 0;
+    }
+
+    private static Set<String> stacks(DataRecord data) {
+        return data.getUsesList().stream().map(DataUse::getStack).collect(Collectors.toCollection(TreeSet::new));
     }
 
     @Override
@@ -95,13 +107,20 @@ final class HistoryReaper implements Loop {
         if (expiryAt != null && !expiryAt.isAfter(now)) {
             expiryAt = null;
             transaction.state().stackUpdates().values().forEach(update -> toCheck.add(update.getStack()));
+            transaction.state().table(Kind.STACK_SOURCE).values().forEach(source -> toCheck.add(source.getStack()));
         }
         if (!toCheck.isEmpty()) {
             StackIndex index = new StackIndex(transaction.state(), toCheck);
             while (!toCheck.isEmpty() && !transaction.isFull()) {
                 String stack = toCheck.removeFirst();
+                if (!index.hasServices(stack)) {
+                    // Only the history, which may go now, says which files were the last.
+                    StackSources.reap(transaction, index, stack);
+                }
                 reap(transaction, now, index, stack);
-                StackSources.reap(transaction, index, stack);
+                if (index.hasServices(stack)) {
+                    StackSources.reap(transaction, index, stack);
+                }
             }
         }
         if (!fullNodes.isEmpty() && !reliefAt.isAfter(now)) {

@@ -47,6 +47,17 @@ public final class StackSources {
         return state.table(Kind.STACK_SOURCE).get(idOf(state, stack, history, number));
     }
 
+    /** Returns the files that apply now, or those that a removed stack has left; null if none are kept. */
+    public static @Nullable StackSource latest(ClusterState state, String stack, StackHistory history) {
+        StackSource source = of(state, stack, history, current(history));
+        return source != null && !source.hasRemoval()
+                ? source
+                : RemovedStackFiles.all(state).stream()
+                        .filter(each -> each.getStack().equals(stack))
+                        .findFirst()
+                        .orElse(null);
+    }
+
     private static String idOf(ClusterState state, String stack, StackHistory history, long number) {
         return state.table(Kind.STACK_SOURCE).get(id(stack, number)) != null
                 ? id(stack, number)
@@ -74,13 +85,15 @@ public final class StackSources {
                 changes.add(entry);
             }
         }
-        return changes.reversed();
+        // The last change of a removed stack is its removal.
+        return changes.subList(source.hasRemoval() && number == history.current() ? Math.min(1, changes.size()) : 0, changes.size()).reversed();
     }
 
     /** Gives a new entry of the history the files that apply unless it brings its own. */
     static void inherit(ClusterState state, StackHistory history, StackUpdate.Builder update) {
         StackUpdate undone = state.stackUpdates().get(update.getUndoes());
-        String present = idOf(state, update.getStack(), history, history.current());
+        StackSource source = of(state, update.getStack(), history, history.current());
+        String present = source == null || source.hasRemoval() ? "" : source.getId();
         update.setPreviousSourceId(present).setSourceId(undone == null ? present : undone.getPreviousSourceId());
     }
 
@@ -99,8 +112,7 @@ public final class StackSources {
             throw new CommandException(Code.NOT_FOUND, StackUpdates.title(stack) + " not found; see skep stack ls");
         }
         StackHistory history = new StackHistory(state, stack);
-        long number = current(history);
-        return store(transaction, now, command, number, of(state, stack, history, number), request);
+        return store(transaction, now, command, current(history), latest(state, stack, history), request);
     }
 
     private static String store(
@@ -132,7 +144,8 @@ public final class StackSources {
     }
 
     /**
-     * Removes the files that the history no longer needs or that exceed the limit, and all files of a removed stack.
+     * Removes the files that the history no longer needs or that exceed the limit, and those that a removed stack does
+     * not {@linkplain RemovedStackFiles keep}.
      */
     static void reap(Transaction transaction, StackIndex index, String stack) {
         ClusterState state = transaction.state();
@@ -150,6 +163,10 @@ public final class StackSources {
                     sizes.remove(id);
                 }
             }
+        } else {
+            StackHistory history = index.history(state, stack);
+            sizes.remove(RemovedStackFiles.keep(
+                    transaction, index.sources(stack), of(state, stack, history, history.current())));
         }
         sizes.keySet().forEach(id -> transaction.remove(Kind.STACK_SOURCE, id));
     }

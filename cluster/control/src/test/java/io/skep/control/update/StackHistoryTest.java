@@ -736,9 +736,41 @@ final class StackHistoryTest {
                 .extracting(source -> source.getFiles().toStringUtf8())
                 .doesNotContain("two");
 
+        removeAllServices();
+        assertThat(cluster.state().table(Kind.STACK_SOURCE).values())
+                .extracting(source -> source.getFiles().toStringUtf8())
+                .containsExactly("one, with a comment");
+
+        long newest = last().getNumber();
+        cluster.advance(Duration.ofDays(100));
+        assertThat(numbers()).doesNotContain(newest);
+        assertThat(files()).isEqualTo("one, with a comment");
+
+        cluster.changeLeader();
+        for (String name : List.of("shop_a", "shop_b")) {
+            assertThat(RemovedStackFiles.all(cluster.state())).hasSize(1);
+            Command.Builder removal = Command.newBuilder();
+            removal.getUpdateVolumeBuilder().setName(name).getRemoveBuilder();
+            run(removal);
+            pass(1);
+        }
+        assertThat(cluster.state().table(Kind.STACK_SOURCE).values()).isEmpty();
+    }
+
+    @Test
+    void aNewStackDoesNotInheritTheFilesOfARemovedOne() {
+        finish(withFiles(plain(stateless("web", "app:1")), "one"), Phase.SUCCEEDED);
+        removeAllServices();
+
+        finish(plain(stateless("web", "other:1")), Phase.SUCCEEDED);
+        assertThat(StackSources.latest(cluster.state(), "shop", new StackHistory(cluster.state(), "shop")))
+                .isNull();
+        assertThat(RemovedStackFiles.all(cluster.state())).isEmpty();
+    }
+
+    private void removeAllServices() {
         StackUpdates.services(cluster.state(), "shop").forEach(service -> cluster.remove(service.getId()));
         pass(1);
-        assertThat(cluster.state().table(Kind.STACK_SOURCE).values()).isEmpty();
     }
 
     @Test
@@ -769,7 +801,7 @@ final class StackHistoryTest {
 
     private String files() {
         StackHistory history = new StackHistory(cluster.state(), "shop");
-        return Objects.requireNonNull(StackSources.of(cluster.state(), "shop", history, StackSources.current(history)))
+        return Objects.requireNonNull(StackSources.latest(cluster.state(), "shop", history))
                 .getFiles()
                 .toStringUtf8();
     }

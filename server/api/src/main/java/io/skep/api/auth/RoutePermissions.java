@@ -92,6 +92,7 @@ public final class RoutePermissions {
                 "GET /skep/stacks/{name}/history",
                 "GET /skep/stacks/{name}/images",
                 "GET /skep/data",
+                "GET /skep/removed-stacks",
                 "GET /skep/volume-policy",
                 "GET /skep/volumes",
                 "GET /skep/volumes/{name}",

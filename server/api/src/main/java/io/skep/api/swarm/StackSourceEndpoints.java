@@ -1,5 +1,7 @@
 package io.skep.api.swarm;
 
+import io.skep.control.update.RemovedStackFiles;
+import io.skep.apitypes.stack.RemovedStack;
 import io.skep.wire.AccessRule.Role;
 import io.skep.control.access.CallerPermissions;
 import io.skep.api.source.OperatorFiles;
@@ -41,6 +43,11 @@ public final class StackSourceEndpoints {
         router.add(
                 DeploymentRoutes.SOURCE,
                 call -> show(call.path("name"), call.query().deployment()));
+        router.add(
+                DeploymentRoutes.REMOVED,
+                _ -> RemovedStackFiles.all(clusterProvider.cluster().read()).stream()
+                        .map(source -> new RemovedStack(source.getStack(), Times.of(source.getMeta().getUpdatedAt())))
+                        .toList());
         router.add(DeploymentRoutes.PUT_SOURCE, call -> {
             StackSource.Request request = toRequest(call.path("name"), call.body());
             clusterProvider.execute(command -> command.getChangeStackUpdateBuilder()
@@ -60,7 +67,7 @@ public final class StackSourceEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         StackHistory history = new StackHistory(state, stack);
         long number = deployment.isEmpty() ? StackSources.current(history) : Long.parseLong(deployment);
-        StackSource source = StackSources.of(state, stack, history, number);
+        StackSource source = deployment.isEmpty() ? StackSources.latest(state, stack, history) : StackSources.of(state, stack, history, number);
         if (source == null) {
             return new StoredSource(number, null, List.of(), List.of());
         }
@@ -116,7 +123,7 @@ public final class StackSourceEndpoints {
         }
         ClusterState state = clusterProvider.cluster().read();
         StackHistory history = new StackHistory(state, stack);
-        StackSource source = StackSources.of(state, stack, history, StackSources.current(history));
+        StackSource source = StackSources.latest(state, stack, history);
         return source == null ? submitted : OperatorFiles.merged(files(source), submitted);
     }
 }

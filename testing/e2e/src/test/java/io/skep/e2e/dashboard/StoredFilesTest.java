@@ -171,6 +171,42 @@ class StoredFilesTest {
     }
 
     @Test
+    void aRemovedAppIsDeployedAgainFromItsFiles() throws IOException {
+        String compose = """
+                services:
+                  web: {image: "bb:1", command: sleep 1d, stop_grace_period: 0s, env_file: .env, volumes: ["data:/data"]}
+                volumes: {data: {}}
+                """;
+        show("deploy");
+        page().fill("Stack name", "diary");
+        page().fill("Compose file", compose);
+        page().fill("Variables (.env)", VARIABLES);
+        preview("create service diary_web");
+        deploy("diary");
+        exec("diary", "echo row >/data/rows");
+        manager.skep("access", "grant", "socket:before", "operator", "--stack=diary").expect();
+
+        assertThat(manager.skep("stack", "rm", "diary").expect()).contains("skep stack fetch diary");
+        assertThat(fetch("diary").resolve(".env")).hasContent(VARIABLES);
+        manager.skep("access", "grant", "socket:after", "operator", "--stack=diary").expect();
+        assertThat(request("before", "removed-stacks")).contains("diary");
+        assertThat(request("before", "stacks/diary/source")).contains("compose.yaml");
+        assertThat(request("after", "removed-stacks")).isEqualTo("[]");
+        assertThat(request("after", "stacks/diary/source?deployment=1")).contains("Deployment").doesNotContain("compose.yaml");
+
+        show("deploy");
+        page().awaitText("Removed apps", "diary");
+        page().press("diary");
+        page().awaitText("Deploy diary again", "Preview changes");
+        preview("create service diary_web");
+        deploy("diary");
+        assertThat(exec("diary", "echo $PASSWORD $(cat /data/rows)")).isEqualTo("hunter2 row");
+
+        manager.skep("stack", "rm", "diary", "--volumes", "--yes").expect();
+        assertThat(request("before", "stacks/diary/source")).doesNotContain("compose.yaml");
+    }
+
+    @Test
     void aProjectOnANodeKeepsItsDirectory() throws IOException {
         Path project = project("notes");
         Shell.run(
@@ -226,7 +262,7 @@ class StoredFilesTest {
         assertThat(source("other", "operator", "--stack=shop"))
                 .contains("access denied")
                 .doesNotContain("compose.yaml");
-        assertThat(request("other", "-X", "PUT", "--json", "{}")).contains("access denied");
+        assertThat(request("other", "stacks/mail/source", "-X", "PUT", "--json", "{}")).contains("access denied");
     }
 
     @Test
@@ -267,16 +303,16 @@ class StoredFilesTest {
 
     private String source(String socket, String role, String option) {
         manager.skep("access", "grant", "socket:" + socket, role, option).expect();
-        return request(socket);
+        return request(socket, "stacks/mail/source");
     }
 
-    private String request(String socket, String... options) {
+    private String request(String socket, String path, String... options) {
         List<String> command = new ArrayList<>(List.of(
                 "curl",
                 "-sS",
                 "--unix-socket",
                 manager.directory() + "/data/sockets/" + socket + "/docker.sock",
-                "http://localhost/skep/stacks/mail/source"));
+                "http://localhost/skep/" + path));
         command.addAll(List.of(options));
         return Shell.run(command.toArray(String[]::new)).expect();
     }

@@ -115,7 +115,7 @@ export const removeStack = (name, services, followed) => ({
   unavailable: followed && `To remove this stack, first run skep stack unfollow ${name}`,
   destructive: true,
   preview: () => h('p', {},
-    `Removes ${services.map((service) => service.Spec.Name).sort().join(', ')}, and the stack's networks, secrets and configs. Named volumes are kept.`),
+    `Removes ${services.map((service) => service.Spec.Name).sort().join(', ')}, and the stack's networks, secrets and configs. Named volumes are kept, and with them the Compose files, which you can deploy again. Without data, the files are deleted.`),
   command: () => `skep stack rm ${shellQuote(name)}`,
   run: async () => {
     for (const kind of ['services', 'secrets', 'configs', 'networks']) {

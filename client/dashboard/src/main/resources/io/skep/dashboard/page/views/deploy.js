@@ -4,12 +4,13 @@ import { compose } from '../lib/api.js';
 import { h, inputValue } from '../lib/dom.js';
 import { capitalize, errorMessage } from '../lib/format.js';
 import { emptyProject, fileAt, withUploads } from '../lib/project-files.js';
+import { poll } from '../lib/query.js';
 import { redraw } from '../lib/redraw.js';
 import { currentRoute, navigate } from '../lib/route.js';
 import { reloadCluster } from '../state/cluster.js';
 import { denialReason } from '../state/permissions.js';
 import { guardedButton, reasonList } from '../ui/action-dialog.js';
-import { card, empty, notice, pageHeader } from '../ui/components.js';
+import { card, empty, link, notice, pageHeader, relativeTime } from '../ui/components.js';
 import { PLAIN_INPUT, projectEditor } from '../ui/project-editor.js';
 import { sourceNotice } from '../ui/source-notice.js';
 import { effectiveChanges, stackDiff } from '../ui/stack-diff.js';
@@ -141,6 +142,11 @@ function review(draft) {
     unsupported.length > 0 && h('p', {}, h('button', { type: 'button', onclick: ignore }, 'Ignore the unsupported keys'))));
 }
 
+/** @param {Api.Get<'removed-stacks'>} stacks */
+const removedApps = (stacks) => stacks.length > 0 && card('Removed apps', h('div', { class: 'body prose' },
+  h('p', {}, 'These apps have left their data and their files. Open one to deploy it again.'),
+  h('ul', {}, stacks.map(({ Name, RemovedAt }) => h('li', {}, link(Name, 'deploy', Name), ', removed ', relativeTime(RemovedAt))))));
+
 // Unchanged files are read again next time, so that they are current. Edits survive a look at another view.
 addEventListener('hashchange', () => {
   const { view, id } = currentRoute();
@@ -149,7 +155,10 @@ addEventListener('hashchange', () => {
 
 /** @param {import('../lib/route.js').Route} route */
 export default function deployPage({ id: stack }) {
-  const heading = { title: stack ? `Edit ${stack}` : 'Deploy an app', parent: stack ? [stack, 'app', stack] : ['All apps', ''] };
+  const removed = poll('skep/removed-stacks').data ?? [];
+  const exists = Boolean(stack) && !removed.some(({ Name }) => Name === stack);
+  const title = stack ? `Deploy ${stack} again` : 'Deploy an app';
+  const heading = exists ? { title: `Edit ${stack}`, parent: [stack, 'app', stack] } : { title, parent: ['All apps', ''] };
   const denial = stack && denialReason(`stack deploy ${stack}`);
   if (denial !== '') {
     return [pageHeader(heading), reasonList([denial])];
@@ -169,12 +178,13 @@ export default function deployPage({ id: stack }) {
   return [
     pageHeader({
       ...heading,
-      subtitle: stack && 'Only what you edit changes. The rest stays as it runs.',
+      subtitle: exists && 'Only what you edit changes. The rest stays as it runs.',
       actions: draft.edited && h('button', { type: 'button', onclick: discard }, 'Discard edits'),
     }),
     draft.opened && sourceNotice(stack, draft.opened),
     stack && !draft.opened
       ? (draft.error ? notice('critical', draft.error) : card('', empty(draft.busy)))
       : h('div', { class: 'pair top' }, editor(draft), review(draft)),
+    !stack && removedApps(removed),
   ];
 }

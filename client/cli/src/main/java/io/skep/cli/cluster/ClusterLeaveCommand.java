@@ -49,7 +49,7 @@ final class ClusterLeaveCommand implements Callable<Integer> {
             arity = "0..1",
             description =
                     "Its address in the cluster file, or its node name (default: this host, or with --stack the node of the data)")
-    private String host = "";
+    private @Nullable String host;
 
     @Option(
             names = "--stack",
@@ -106,8 +106,12 @@ final class ClusterLeaveCommand implements Callable<Integer> {
         if (!directory.isEmpty() && (stacks.size() != 1 || !directory.startsWith("/"))) {
             throw new IOException("--project-directory needs an absolute path on the host, and exactly one --stack");
         }
+        // An unset shell variable must not make this host leave instead of another.
+        if (host != null && host.isEmpty()) {
+            throw new IOException("HOST is empty; name a host, or omit the argument");
+        }
         SshTarget target =
-                host.isEmpty() ? null : ClusterOptions.targets(List.of(host)).getFirst();
+                host == null ? null : ClusterOptions.targets(List.of(host)).getFirst();
         try (SshClient ssh = options.ssh()) {
             run(
                     options.connector(ssh, terminal),

@@ -1,5 +1,6 @@
 package io.skep.cli.image;
 
+import org.jspecify.annotations.Nullable;
 import io.skep.apitypes.stack.PrunedImages;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.cli.command.CommandContext;
@@ -42,7 +43,7 @@ final class ImagePruneCommand extends ApiCommand {
     private List<String> filters = new ArrayList<>();
 
     @Option(names = "--node", paramLabel = "NODE", description = "Only on this node")
-    private String node = "";
+    private @Nullable String node;
 
     ImagePruneCommand(CommandContext terminal) {
         super(terminal);
@@ -50,10 +51,14 @@ final class ImagePruneCommand extends ApiCommand {
 
     @Override
     protected void run(ApiClient api) throws IOException {
+        // An unset shell variable must not turn the pruning of one node into that of all.
+        if (node != null && node.isEmpty()) {
+            throw new IOException("--node is empty; name a node, or omit the option");
+        }
         PrunedImages.Query query = query();
         if (!force) {
             print("This removes " + (query.all() ? "all unused images" : "the unused images without a tag") + " from "
-                    + (node.isEmpty() ? "every node" : "node " + node) + ".");
+                    + (node == null ? "every node" : "node " + node) + ".");
             Confirmation.require(terminal, "no image was removed");
         }
         List<PrunedImages> results = api.call(StackRoutes.PRUNE_IMAGES.at().withQuery(query));
@@ -89,6 +94,6 @@ final class ImagePruneCommand extends ApiCommand {
                 byKey.computeIfAbsent(parts[0], _ -> new ArrayList<>()).add(parts[1]);
             }
         }
-        return new PrunedImages.Query(all, JsonText.compactWithoutNulls(byKey), node);
+        return new PrunedImages.Query(all, JsonText.compactWithoutNulls(byKey), node == null ? "" : node);
     }
 }

@@ -627,6 +627,8 @@ class ComposeDeployTest {
         String old =
                 manager.docker("volume", "ls", "-q", "-f", "name=unnamed_data").expect();
         assertThat(skep("volume", "inspect", old).expect()).contains("ExpiresAt");
+        assertThat(skep("image", "prune", "--force", "--node", "").expectFailure()).contains("--node is empty");
+        assertThat(skep("cluster", "leave", "--dry-run", "").expectFailure()).contains("HOST is empty");
 
         stack("deploy", file, "--service", "db").expect();
         assertThat(manager.docker("exec", "unnamed_db.1", "cat", "/data/rows").expect())

@@ -23,7 +23,8 @@ public final class DotEnvParser {
      * @param value without quotes and escapes; null if there is only a name
      * @param expands whether the variables in the value are replaced
      */
-    public record Statement(int line, String text, String name, @Nullable String value, boolean expands) {}
+    public record Statement(
+            int line, String text, String name, @Nullable String value, boolean expands) {}
 
     /** An invalid statement. */
     public static final class SyntaxException extends Exception {

@@ -1,7 +1,5 @@
 package io.skep.cli.compose;
 
-import io.skep.compose.file.ProjectIdentity;
-import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.service.ServiceResolver;
@@ -9,6 +7,7 @@ import io.skep.cli.stack.StackFileOptions;
 import io.skep.cli.stack.StackFindings;
 import io.skep.cli.stack.StackOutput;
 import io.skep.compose.deploy.DockerLogins;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.compose.deploy.RegistryLogins;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.ComposeInput;
@@ -16,6 +15,7 @@ import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.ProjectIdentity;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashSet;

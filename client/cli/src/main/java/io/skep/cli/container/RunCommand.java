@@ -145,7 +145,8 @@ public final class RunCommand implements Callable<Integer> {
         reject(
                 serves
                         || !ports.isEmpty()
-                        || String.valueOf(project.stack(context, daemon::connect)).contains(":"),
+                        || String.valueOf(project.stack(context, daemon::connect))
+                                .contains(":"),
                 "a temporary container gets no ports or names; use skep compose run, or reach a port of the service with skep forward");
         reject(
                 detach,

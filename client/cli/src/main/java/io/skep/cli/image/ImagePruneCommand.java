@@ -1,6 +1,5 @@
 package io.skep.cli.image;
 
-import org.jspecify.annotations.Nullable;
 import io.skep.apitypes.stack.PrunedImages;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.cli.command.CommandContext;
@@ -13,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

@@ -1,10 +1,10 @@
 package io.skep.cli.leave;
 
-import io.skep.compose.file.ComposeFiles;
-import io.skep.compose.file.ProjectIdentity;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.compose.file.ComposeFiles;
+import io.skep.compose.file.ProjectIdentity;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;

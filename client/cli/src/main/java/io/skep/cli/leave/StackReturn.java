@@ -1,6 +1,5 @@
 package io.skep.cli.leave;
 
-import io.skep.compose.file.ComposeFiles;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.volume.VolumeExportQuery;
 import io.skep.apitypes.volume.VolumeRoutes;
@@ -13,6 +12,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.compose.adopt.DeployedComparison;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.export.StackComposeFile;
+import io.skep.compose.file.ComposeFiles;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 package io.skep.cli.service;
 
-import io.skep.http.EngineConnection;
-import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.stack.StackFileOptions;
 import io.skep.cli.stack.UndeployedEdits;
 import io.skep.common.JsonView;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.http.ApiClient;
+import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,7 +41,8 @@ public final class ProjectOptions {
             return null;
         }
         return name.isEmpty()
-                ? new StackFileOptions(files, directory, variableFiles).projectName(terminal.environment(), new ExistingStacks(daemon))
+                ? new StackFileOptions(files, directory, variableFiles)
+                        .projectName(terminal.environment(), new ExistingStacks(daemon))
                 : name;
     }
 

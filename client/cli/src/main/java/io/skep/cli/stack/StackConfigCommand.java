@@ -1,15 +1,15 @@
 package io.skep.cli.stack;
 
-import java.util.List;
-import io.skep.cli.engine.DaemonClient;
-import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
+import io.skep.cli.engine.DaemonClient;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.spec.CommandSite;
 import io.skep.compose.spec.DeployedStack;
 import io.skep.http.JsonText;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -1,9 +1,9 @@
 package io.skep.cli.stack;
 
-import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.WideningOption;
 import io.skep.compose.deploy.DeployFailedException;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
@@ -76,7 +76,8 @@ final class StackDeployCommand implements Callable<Integer> {
         cluster.daemon(terminal).setConfirmed(yes.isConfirmed());
         try (StackApi api = cluster.connect(terminal)) {
             StackPlan plan = StackFindings.report(terminal.err(), diagnostics -> {
-                ComposeProject project = files.load(terminal.environment(), new ExistingStacks(api::connect), cluster.services(), diagnostics);
+                ComposeProject project = files.load(
+                        terminal.environment(), new ExistingStacks(api::connect), cluster.services(), diagnostics);
                 StackModel stack = files.convert(api, project, cluster.services(), diagnostics);
                 return noBuild
                         ? cluster.planner(api, stack, terminal, diagnostics).plan(Map.of())

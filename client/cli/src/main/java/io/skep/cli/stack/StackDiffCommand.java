@@ -1,12 +1,12 @@
 package io.skep.cli.stack;
 
-import io.skep.compose.deploy.ExistingStacks;
 import static io.skep.cli.engine.JsonFields.printable;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.JsonFields;
 import io.skep.compose.deploy.DiffRedactor;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackChange.Action;
@@ -61,7 +61,8 @@ final class StackDiffCommand implements Callable<Integer> {
         Comparison comparison;
         try (StackApi api = cluster.connect(terminal)) {
             comparison = StackFindings.report(terminal.err(), diagnostics -> {
-                ComposeProject project = files.load(terminal.environment(), new ExistingStacks(api::connect), cluster.services(), diagnostics);
+                ComposeProject project = files.load(
+                        terminal.environment(), new ExistingStacks(api::connect), cluster.services(), diagnostics);
                 StackModel stack = files.convert(api, project, cluster.services(), diagnostics);
                 DiffRedactor redactor = new DiffRedactor(project.variables(), terminal.environment());
                 if (build) {

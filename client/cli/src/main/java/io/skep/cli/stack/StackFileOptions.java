@@ -1,8 +1,5 @@
 package io.skep.cli.stack;
 
-import java.util.function.UnaryOperator;
-import io.skep.compose.file.ProjectIdentity.Stacks;
-import io.skep.compose.file.ProjectIdentity;
 import io.skep.compose.deploy.CommandSites;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.StackApi;
@@ -16,6 +13,8 @@ import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.LocalProjectFiles;
 import io.skep.compose.file.ProjectFiles;
+import io.skep.compose.file.ProjectIdentity;
+import io.skep.compose.file.ProjectIdentity.Stacks;
 import io.skep.compose.file.ProjectPaths;
 import io.skep.compose.spec.BindOptions;
 import io.skep.compose.spec.CommandSite;
@@ -33,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -1,8 +1,8 @@
 package io.skep.cli.stack;
 
-import io.skep.apitypes.stack.StoredSource;
 import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.json.JsonEnums;
+import io.skep.apitypes.stack.StoredSource;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.apitypes.volume.DataOperation;
 import io.skep.apitypes.volume.VolumeDetails;
@@ -107,7 +107,8 @@ final class StackRemoveCommand implements Callable<Integer> {
                                         + "; to delete one with its data, run skep volume rm NAME; for all, add --volumes");
                 StoredSource stored = api.source(name);
                 if (stored != null && stored.project() != null) {
-                    output.print("The Compose files stay as long as the data; to get them, run: skep stack fetch " + name);
+                    output.print(
+                            "The Compose files stay as long as the data; to get them, run: skep stack fetch " + name);
                 }
                 reportRemoved(api, name);
             }

@@ -1,14 +1,14 @@
 package io.skep.cli.stack;
 
-import io.skep.compose.file.ProjectIdentity.Stacks;
-import java.util.Objects;
-import java.util.List;
-import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.ProjectIdentity.Stacks;
 import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;

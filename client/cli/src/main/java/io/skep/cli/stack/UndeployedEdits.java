@@ -1,8 +1,8 @@
 package io.skep.cli.stack;
 
-import io.skep.compose.deploy.ExistingStacks;
 import io.skep.cli.command.CommandContext;
 import io.skep.compose.deploy.DeployOptions;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.compose.deploy.RegistryLogins;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.ShippingOptions;
@@ -35,7 +35,8 @@ public final class UndeployedEdits {
             if (!terminal.isLocal() || !files.exist(terminal.environment())) {
                 return List.of();
             }
-            ComposeProject project = files.load(terminal.environment(), new ExistingStacks(daemon::connect), services, unreported);
+            ComposeProject project =
+                    files.load(terminal.environment(), new ExistingStacks(daemon::connect), services, unreported);
             StackModel stack =
                     ServiceSelection.only(files.convert(api, project, List.of(), unreported), Set.copyOf(services));
             ShippingOptions shipping = new ShippingOptions(

@@ -1,6 +1,5 @@
 package io.skep.cli.volume;
 
-import io.skep.compose.deploy.ExistingStacks;
 import io.skep.apitypes.volume.ClusterVolumeList;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
@@ -9,6 +8,7 @@ import io.skep.cli.engine.JsonFields;
 import io.skep.cli.stack.StackFileOptions;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackPlanner;
 import io.skep.compose.file.ComposeLoader;
@@ -100,7 +100,8 @@ public final class VolumeNames {
                 new StackFileOptions(List.of(), null, List.of()).asCompose("", List.of("*"), List.of(), true);
         Diagnostics diagnostics = new Diagnostics();
         return terminal.isLocal() && files.exist(terminal.environment())
-                ? ComposeLoader.load(files.input(terminal.environment(), new ExistingStacks(api::connect), diagnostics), diagnostics)
+                ? ComposeLoader.load(
+                        files.input(terminal.environment(), new ExistingStacks(api::connect), diagnostics), diagnostics)
                 : null;
     }
 

@@ -1,12 +1,12 @@
 package io.skep.compose.commit;
 
-import io.skep.compose.deploy.ExistingStacks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.certs.TextDecoder;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployOptions;
+import io.skep.compose.deploy.ExistingStacks;
 import io.skep.compose.deploy.ShippingOptions;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;

@@ -1,12 +1,12 @@
 package io.skep.compose.commit;
 
-import io.skep.compose.file.ProjectIdentity;
 import io.skep.compose.file.ComposeFiles;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.ComposeSource;
 import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.ProjectIdentity;
 import io.skep.compose.file.ProjectPaths;
 import io.skep.compose.sops.SopsDecryptor;
 import io.skep.compose.spec.BindOptions;
@@ -78,11 +78,14 @@ record CommitProject(ComposeProject project, CheckoutFiles files) {
                 files);
     }
 
-    private static List<String> unnamedFiles(String stack, ProjectIdentity.Stacks stacks, CheckoutFiles directory, Map<String, String> variables)
+    private static List<String> unnamedFiles(
+            String stack, ProjectIdentity.Stacks stacks, CheckoutFiles directory, Map<String, String> variables)
             throws IOException {
         List<String> listed = ComposeFiles.listed(variables, ":");
         ComposeFiles.requireListed(directory, listed);
-        List<String> names = listed.isEmpty() ? ProjectIdentity.choose(directory, _ -> List.of(stack), stacks).files() : listed;
+        List<String> names = listed.isEmpty()
+                ? ProjectIdentity.choose(directory, _ -> List.of(stack), stacks).files()
+                : listed;
         if (names.isEmpty()) {
             throw new IOException("the commit has no compose.yaml or docker-compose.yml in \"" + directory.describe(".")
                     + "\"; add one, or follow the stack with another --path");

@@ -1,7 +1,7 @@
 package io.skep.compose.file;
 
-import io.skep.common.variables.Interpolation;
 import io.skep.common.EditDistance;
+import io.skep.common.variables.Interpolation;
 import io.skep.compose.file.ComposeNode.Effect;
 import io.skep.compose.file.Diagnostic.Severity;
 import io.skep.yaml.YamlException;

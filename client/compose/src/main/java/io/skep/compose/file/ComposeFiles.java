@@ -1,7 +1,5 @@
 package io.skep.compose.file;
 
-import java.util.function.UnaryOperator;
-import java.util.function.Predicate;
 import io.skep.compose.file.Diagnostic.Severity;
 import io.skep.yaml.YamlException;
 import java.io.IOException;
@@ -10,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,8 @@ public final class ComposeFiles {
         return DEFAULT_NAMES.getFirst().stream().noneMatch(exists)
                 ? List.of()
                 : DEFAULT_NAMES.stream()
-                        .flatMap(names -> order.apply(names.stream()).filter(exists).limit(1))
+                        .flatMap(names ->
+                                order.apply(names.stream()).filter(exists).limit(1))
                         .toList();
     }
 

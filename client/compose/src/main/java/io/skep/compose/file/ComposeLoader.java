@@ -1,8 +1,7 @@
 package io.skep.compose.file;
 
-import io.skep.common.variables.Interpolation;
-import java.util.regex.Pattern;
 import io.skep.apitypes.stack.StackFiles;
+import io.skep.common.variables.Interpolation;
 import io.skep.compose.file.Diagnostic.Severity;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlPosition;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

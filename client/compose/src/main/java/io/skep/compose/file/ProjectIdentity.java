@@ -24,7 +24,8 @@ public record ProjectIdentity(String name, List<String> files) {
         Stacks NONE = _ -> null;
 
         /** Returns the Compose files that a stack has used; none if they are unknown, and null without that stack. */
-        @Nullable List<String> filesOf(String stack) throws IOException;
+        @Nullable
+        List<String> filesOf(String stack) throws IOException;
     }
 
     /** Reads a project's name. */

@@ -1,6 +1,5 @@
 package io.skep.compose.commit;
 
-import io.skep.compose.file.ProjectIdentity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +7,7 @@ import io.skep.compose.deploy.CannedDaemon;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.ProjectIdentity;
 import io.skep.compose.sops.SopsDecryptor;
 import io.skep.compose.spec.DeployedStack;
 import io.skep.compose.spec.StackModel;

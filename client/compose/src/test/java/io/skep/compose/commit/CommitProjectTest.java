@@ -1,11 +1,11 @@
 package io.skep.compose.commit;
 
-import io.skep.compose.file.ProjectIdentity;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.ProjectIdentity;
 import io.skep.compose.sops.SopsDecryptor;
 import io.skep.compose.spec.DeployedStack;
 import java.io.IOException;

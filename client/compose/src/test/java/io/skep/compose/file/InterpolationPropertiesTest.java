@@ -1,9 +1,9 @@
 package io.skep.compose.file;
 
-import io.skep.common.variables.Interpolation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.variables.Interpolation;
 import io.skep.property.From;
 import io.skep.property.Generator;
 import io.skep.property.Generators;

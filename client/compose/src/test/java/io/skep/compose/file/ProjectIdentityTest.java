@@ -63,8 +63,9 @@ final class ProjectIdentityTest {
         write("app", "docker-compose.yaml", "docker-compose.override.yaml");
 
         assertThat(choose(_ -> {
-                    throw new IOException("unreachable");
-                }).files())
+                            throw new IOException("unreachable");
+                        })
+                        .files())
                 .containsExactly("docker-compose.yaml", "docker-compose.override.yaml");
     }
 

@@ -129,8 +129,10 @@ public final class AuthorizedView implements ClusterState.View {
                     case StackSource source ->
                         StackUpdatePolicy.denial(whole, rights, source.getStack()) == null
                                         && (!source.hasRemoval()
-                                                || rights.operatesAs(source.getRemoval().getReadersList(), source.getStack()))
-                                ? source : null;
+                                                || rights.operatesAs(
+                                                        source.getRemoval().getReadersList(), source.getStack()))
+                                ? source
+                                : null;
                     case RegistryImage image ->
                         rights.roleForRepository(RegistryNames.repository(image.getId()))
                                                 .getNumber()

@@ -1,8 +1,5 @@
 package io.skep.control.update;
 
-import java.util.stream.Collectors;
-import io.skep.wire.DataUse;
-import io.skep.wire.DataRecord;
 import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.common.NodeCondition;
 import io.skep.control.model.Loop;
@@ -12,6 +9,8 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
+import io.skep.wire.DataRecord;
+import io.skep.wire.DataUse;
 import io.skep.wire.Node;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
@@ -30,6 +29,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,9 +82,7 @@ final class HistoryReaper implements Loop {
             toCheck.add(update.getStack());
         } else if (event.after() instanceof StackSource source) {
             toCheck.add(source.getStack());
-        } else if (event.after() == null
-                && event.before() instanceof Service service
-                && keepsAny(state)) {
+        } else if (event.after() == null && event.before() instanceof Service service && keepsAny(state)) {
             toCheck.add(StackUpdates.stackOf(service));
         } else if (event.after() == null && event.before() instanceof VolumeRecord volume && keepsAny(state)) {
             toCheck.add(volume.getStack());

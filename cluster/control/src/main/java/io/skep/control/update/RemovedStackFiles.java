@@ -55,7 +55,8 @@ public final class RemovedStackFiles {
             transaction.put(
                     Kind.STACK_SOURCE,
                     kept.toBuilder()
-                            .setRemoval(StackSource.Removal.newBuilder().addAllReaders(operators(state, kept.getStack())))
+                            .setRemoval(
+                                    StackSource.Removal.newBuilder().addAllReaders(operators(state, kept.getStack())))
                             .build());
         }
         return kept.getId();

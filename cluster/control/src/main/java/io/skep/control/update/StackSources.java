@@ -86,7 +86,10 @@ public final class StackSources {
             }
         }
         // The last change of a removed stack is its removal.
-        return changes.subList(source.hasRemoval() && number == history.current() ? Math.min(1, changes.size()) : 0, changes.size()).reversed();
+        return changes.subList(
+                        source.hasRemoval() && number == history.current() ? Math.min(1, changes.size()) : 0,
+                        changes.size())
+                .reversed();
     }
 
     /** Gives a new entry of the history the files that apply unless it brings its own. */

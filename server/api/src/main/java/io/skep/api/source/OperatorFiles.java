@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
  * The stored files of a stack as its operators read and replace them. Their files of variables lack the comments and
  * the variables that the stack does not use, because one {@code .env} often serves several stacks.
  *
- * <p>An operator's change keeps those hidden lines. One that the new files would use moves to a file that nothing reads.
- * So it never becomes visible, and no later deployment of the stored files passes it to a service.
+ * <p>An operator's change keeps those hidden lines. One that the new files would use moves to a file that nothing
+ * reads. So it never becomes visible, and no later deployment of the stored files passes it to a service.
  */
 public final class OperatorFiles {
     private final StackFiles submitted;
@@ -98,8 +98,10 @@ public final class OperatorFiles {
         }
         StackFiles.File target = Objects.requireNonNullElse(given, withStatements(stored, List.of()));
         List<Statement> own = hasVariables(target) ? usage.statements(target) : null;
-        Set<String> texts = own == null ? Set.of() : own.stream().map(Statement::text).collect(Collectors.toSet());
-        Set<String> names = own == null ? Set.of() : own.stream().map(Statement::name).collect(Collectors.toSet());
+        Set<String> texts =
+                own == null ? Set.of() : own.stream().map(Statement::text).collect(Collectors.toSet());
+        Set<String> names =
+                own == null ? Set.of() : own.stream().map(Statement::name).collect(Collectors.toSet());
         // The hidden lines, by the name of the variable that they precede.
         Map<String, List<Statement>> kept = new HashMap<>();
         List<Statement> pending = new ArrayList<>();
@@ -107,7 +109,8 @@ public final class OperatorFiles {
             boolean isOwn = !statement.name().isEmpty() && names.contains(statement.name());
             if (isShown(before, stored).test(statement) || texts.contains(statement.text())) {
                 if (isOwn && !pending.isEmpty()) {
-                    kept.computeIfAbsent(statement.name(), _ -> new ArrayList<>()).addAll(pending);
+                    kept.computeIfAbsent(statement.name(), _ -> new ArrayList<>())
+                            .addAll(pending);
                     pending.clear();
                 }
             } else if (own == null || isOwn || usage.includes(key, statement)) {

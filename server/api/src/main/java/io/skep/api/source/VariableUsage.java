@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the variables that stored Compose files use. It follows the references that a client's loader follows, but
- * checks nothing: an invalid file uses none. A manager cannot take the client's word, because operators store files too.
+ * checks nothing: an invalid file uses none. A manager cannot take the client's word, because operators store files
+ * too.
  */
 final class VariableUsage {
     /** Bounds the characters that are read and expanded. */
@@ -75,8 +76,9 @@ final class VariableUsage {
         this.project = project;
         project.files().forEach(file -> files.put(key(file.path()), file));
         values.put("PWD", project.origin().directory());
-        readVariables(files.keySet().stream()
-                .filter(path -> files.get(path) instanceof StackFiles.File file && file.kind() == StackFiles.Kind.SHELL)
+        readVariables(files.values().stream()
+                .filter(file -> file.kind() == StackFiles.Kind.SHELL)
+                .map(StackFiles.File::path)
                 .sorted()
                 .toList());
         readVariables(project.envFiles().isEmpty() ? List.of(".env") : project.envFiles());
@@ -107,7 +109,8 @@ final class VariableUsage {
     }
 
     /** Returns the statements of a file, or null if it is invalid. */
-    @Nullable List<Statement> statements(StackFiles.File file) {
+    @Nullable
+    List<Statement> statements(StackFiles.File file) {
         try {
             return DotEnvParser.parse(
                     TextDecoder.decode(file.content().toByteArray()), rawFiles.contains(key(file.path())));
@@ -230,7 +233,8 @@ final class VariableUsage {
     private void readActiveServices() {
         Set<String> active = new HashSet<>(project.profiles());
         if (active.isEmpty()) {
-            active.addAll(List.of(values.getOrDefault("COMPOSE_PROFILES", "").strip().split("\\s*,\\s*", -1)));
+            active.addAll(
+                    List.of(values.getOrDefault("COMPOSE_PROFILES", "").strip().split("\\s*,\\s*", -1)));
         }
         Set<String> optional = new HashSet<>();
         Set<String> enabled = new HashSet<>();
@@ -337,6 +341,8 @@ final class VariableUsage {
     }
 
     private static List<YamlValue> items(@Nullable YamlValue value) {
-        return value instanceof Sequence list ? list.items() : value == null || value.isNull() ? List.of() : List.of(value);
+        return value instanceof Sequence list
+                ? list.items()
+                : value == null || value.isNull() ? List.of() : List.of(value);
     }
 }

@@ -1,27 +1,27 @@
 package io.skep.api.swarm;
 
-import io.skep.control.update.RemovedStackFiles;
-import io.skep.apitypes.stack.RemovedStack;
-import io.skep.wire.AccessRule.Role;
-import io.skep.control.access.CallerPermissions;
-import io.skep.api.source.OperatorFiles;
 import com.google.protobuf.ByteString;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Router;
+import io.skep.api.source.OperatorFiles;
 import io.skep.apitypes.None;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.stack.DeploymentRoutes;
+import io.skep.apitypes.stack.RemovedStack;
 import io.skep.apitypes.stack.SourceUpdate;
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.apitypes.stack.StoredSource;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
 import io.skep.common.Times;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.update.RemovedStackFiles;
 import io.skep.control.update.StackHistory;
 import io.skep.control.update.StackSources;
 import io.skep.store.ClusterState;
+import io.skep.wire.AccessRule.Role;
 import io.skep.wire.StackSource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,7 +46,8 @@ public final class StackSourceEndpoints {
         router.add(
                 DeploymentRoutes.REMOVED,
                 _ -> RemovedStackFiles.all(clusterProvider.cluster().read()).stream()
-                        .map(source -> new RemovedStack(source.getStack(), Times.of(source.getMeta().getUpdatedAt())))
+                        .map(source -> new RemovedStack(
+                                source.getStack(), Times.of(source.getMeta().getUpdatedAt())))
                         .toList());
         router.add(DeploymentRoutes.PUT_SOURCE, call -> {
             StackSource.Request request = toRequest(call.path("name"), call.body());
@@ -67,7 +68,9 @@ public final class StackSourceEndpoints {
         ClusterState state = clusterProvider.cluster().read();
         StackHistory history = new StackHistory(state, stack);
         long number = deployment.isEmpty() ? StackSources.current(history) : Long.parseLong(deployment);
-        StackSource source = deployment.isEmpty() ? StackSources.latest(state, stack, history) : StackSources.of(state, stack, history, number);
+        StackSource source = deployment.isEmpty()
+                ? StackSources.latest(state, stack, history)
+                : StackSources.of(state, stack, history, number);
         if (source == null) {
             return new StoredSource(number, null, List.of(), List.of());
         }
@@ -84,7 +87,8 @@ public final class StackSourceEndpoints {
 
     private static StackFiles files(StackSource source) {
         try {
-            return JsonDecoder.read(StackFiles.class, JsonView.read(source.getFiles().toByteArray()));
+            return JsonDecoder.read(
+                    StackFiles.class, JsonView.read(source.getFiles().toByteArray()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

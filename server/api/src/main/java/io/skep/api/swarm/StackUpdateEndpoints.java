@@ -62,7 +62,8 @@ public final class StackUpdateEndpoints {
     private final VolumeSurveyor surveyor;
     private final StackSourceEndpoints sources;
 
-    public StackUpdateEndpoints(ClusterProvider clusterProvider, VolumeSurveyor surveyor, StackSourceEndpoints sources) {
+    public StackUpdateEndpoints(
+            ClusterProvider clusterProvider, VolumeSurveyor surveyor, StackSourceEndpoints sources) {
         this.sources = sources;
         this.clusterProvider = clusterProvider;
         this.surveyor = surveyor;

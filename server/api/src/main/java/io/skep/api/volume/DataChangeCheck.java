@@ -1,8 +1,8 @@
 package io.skep.api.volume;
 
-import io.skep.apitypes.stack.StackCheckResult.Rejection;
 import io.skep.api.backend.ClusterProvider;
 import io.skep.api.volume.NodeContents.PlaceOnNode;
+import io.skep.apitypes.stack.StackCheckResult.Rejection;
 import io.skep.control.data.DataAdvice;
 import io.skep.control.data.DataChange;
 import io.skep.control.data.DataChanges;

@@ -40,7 +40,8 @@ final class VolumeOptionCheck {
                         .filter(other -> other.getSource().equals(mount.getSource()))
                         .toList();
                 boolean changed = before.stream()
-                        .anyMatch(other -> !differences(mount, driver(other), options(other)).isEmpty());
+                        .anyMatch(other -> !differences(mount, driver(other), options(other))
+                                .isEmpty());
                 // A volume with a record, or one that has been mounted without options, needs no question to all nodes.
                 boolean isPlain = differences(mount, Volumes.LOCAL, Map.of()).isEmpty()
                         && (state.volumes().get(mount.getSource()) != null || (!before.isEmpty() && !changed));

@@ -1,7 +1,5 @@
 package io.skep.e2e.dashboard;
 
-import io.skep.e2e.lab.SkepCli;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.e2e.lab.Await;
@@ -9,12 +7,14 @@ import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;
+import io.skep.e2e.lab.SkepCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -184,15 +184,19 @@ class StoredFilesTest {
         preview("create service diary_web");
         deploy("diary");
         exec("diary", "echo row >/data/rows");
-        manager.skep("access", "grant", "socket:before", "operator", "--stack=diary").expect();
+        manager.skep("access", "grant", "socket:before", "operator", "--stack=diary")
+                .expect();
 
         assertThat(manager.skep("stack", "rm", "diary").expect()).contains("skep stack fetch diary");
         assertThat(fetch("diary").resolve(".env")).hasContent(VARIABLES);
-        manager.skep("access", "grant", "socket:after", "operator", "--stack=diary").expect();
+        manager.skep("access", "grant", "socket:after", "operator", "--stack=diary")
+                .expect();
         assertThat(request("before", "removed-stacks")).contains("diary");
         assertThat(request("before", "stacks/diary/source")).contains("compose.yaml");
         assertThat(request("after", "removed-stacks")).isEqualTo("[]");
-        assertThat(request("after", "stacks/diary/source?deployment=1")).contains("Deployment").doesNotContain("compose.yaml");
+        assertThat(request("after", "stacks/diary/source?deployment=1"))
+                .contains("Deployment")
+                .doesNotContain("compose.yaml");
 
         show("deploy");
         page().awaitText("Removed apps", "diary");
@@ -262,7 +266,8 @@ class StoredFilesTest {
         assertThat(source("other", "operator", "--stack=shop"))
                 .contains("access denied")
                 .doesNotContain("compose.yaml");
-        assertThat(request("other", "stacks/mail/source", "-X", "PUT", "--json", "{}")).contains("access denied");
+        assertThat(request("other", "stacks/mail/source", "-X", "PUT", "--json", "{}"))
+                .contains("access denied");
     }
 
     @Test
@@ -272,7 +277,8 @@ class StoredFilesTest {
         Files.writeString(project.resolve("compose.yaml"), compose);
         Files.writeString(project.resolve(".env"), "TITLE=one\nOTHER=hunter2\n");
         stack("deploy", project).expect();
-        manager.skep("access", "grant", "socket:team", "operator", "--stack=team").expect();
+        manager.skep("access", "grant", "socket:team", "operator", "--stack=team")
+                .expect();
 
         Path copy = fetchAsOperator();
         assertThat(copy.resolve(".env")).hasContent("TITLE=one");
@@ -298,7 +304,8 @@ class StoredFilesTest {
 
     private void asOperator(String... arguments) {
         String host = "unix://" + manager.directory() + "/data/sockets/team/docker.sock";
-        SkepCli.run(LabSwarm.SOON, Map.of("DOCKER_HOST", host), List.of(arguments)).expect();
+        SkepCli.run(LabSwarm.SOON, Map.of("DOCKER_HOST", host), List.of(arguments))
+                .expect();
     }
 
     private String source(String socket, String role, String option) {

@@ -627,7 +627,8 @@ class ComposeDeployTest {
         String old =
                 manager.docker("volume", "ls", "-q", "-f", "name=unnamed_data").expect();
         assertThat(skep("volume", "inspect", old).expect()).contains("ExpiresAt");
-        assertThat(skep("image", "prune", "--force", "--node", "").expectFailure()).contains("--node is empty");
+        assertThat(skep("image", "prune", "--force", "--node", "").expectFailure())
+                .contains("--node is empty");
         assertThat(skep("cluster", "leave", "--dry-run", "").expectFailure()).contains("HOST is empty");
 
         stack("deploy", file, "--service", "db").expect();
@@ -656,8 +657,8 @@ class ComposeDeployTest {
                 volumes:
                   films: {driver_opts: {type: none, o: bind, device: %s}}
                 """;
-        Path oldDisk = write("old-disk/name", "old").getParent();
-        Path newDisk = write("new-disk/name", "new").getParent();
+        Path oldDisk = write("old-disk/name", "old").resolveSibling(".").normalize();
+        Path newDisk = write("new-disk/name", "new").resolveSibling(".").normalize();
         Path file = write("cinema/compose.yaml", yaml.formatted(oldDisk));
         stack("deploy", file).expect();
         assertThat(stack("deploy", file).expect()).contains("is up to date");
@@ -669,9 +670,11 @@ class ComposeDeployTest {
         skep("compose", "-f", file.toString(), "down").expect();
         String advice = skep("compose", "-f", file.toString(), "up", "-d").expectFailure();
 
-        skep(advice.replaceFirst("(?s).*\"skep (volume rm [^\"]*)\".*", "$1").split(" ", -1)).expect();
+        skep(advice.replaceFirst("(?s).*\"skep (volume rm [^\"]*)\".*", "$1").split(" ", -1))
+                .expect();
         skep("compose", "-f", file.toString(), "up", "-d").expect();
-        assertThat(manager.docker("exec", "cinema_web.1", "cat", "/films/name").expect()).isEqualTo("new");
+        assertThat(manager.docker("exec", "cinema_web.1", "cat", "/films/name").expect())
+                .isEqualTo("new");
         assertThat(oldDisk.resolve("name")).hasContent("old");
         skep("stack", "rm", "cinema", "--volumes", "--yes").expect();
     }
@@ -698,12 +701,14 @@ class ComposeDeployTest {
         assertThat(skep("stack", "deploy", directory).expect()).contains("Stack MyApp is up to date");
         skep("stack", "rm", "MyApp").expect();
         skep("compose", directory, "up", "-d").expect();
-        assertThat(manager.docker("exec", "MyApp_web.1", "cat", "/data/rows").expect()).isEqualTo("yaml\nyaml");
+        assertThat(manager.docker("exec", "MyApp_web.1", "cat", "/data/rows").expect())
+                .isEqualTo("yaml\nyaml");
 
         skep("stack", "rm", "MyApp", "--volumes", "--yes").expect();
         skep("stack", "deploy", directory).expect();
         assertThat(skep("stack", "deploy", directory).expect()).contains("Stack myapp is up to date");
-        assertThat(manager.docker("exec", "myapp_web.1", "cat", "/data/rows").expect()).isEqualTo("yml");
+        assertThat(manager.docker("exec", "myapp_web.1", "cat", "/data/rows").expect())
+                .isEqualTo("yml");
         skep("stack", "rm", "myapp", "--volumes", "--yes").expect();
     }
 

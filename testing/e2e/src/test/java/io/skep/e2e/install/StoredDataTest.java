@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.skep.certs.swarm.NodeCredentialStore;
 import io.skep.certs.swarm.NodeCredentials;
+import io.skep.common.MountLabels;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;
@@ -23,10 +24,17 @@ import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Store;
 import io.skep.wire.AccessRule.Role;
+import io.skep.wire.Acknowledgement;
+import io.skep.wire.Cluster;
+import io.skep.wire.CompleteCopy;
+import io.skep.wire.DashboardLogin;
 import io.skep.wire.GitDeployment;
+import io.skep.wire.ProtectionSettings;
 import io.skep.wire.ReplicaPair;
+import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.Phase;
+import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -48,7 +56,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests that data stored by earlier versions survives an upgrade. {@code src/test/data/make} creates the fixtures, one
  * for each format that has been on the main branch. {@code format-5} is from release 0.3.0 (aaa6facf);
  * {@code format-5-early} predates its last object kinds. {@code format-6} and {@code format-6-replicas} are from
- * release 0.4.0 (61094533); {@code format-6-early} predates the deployment history.
+ * release 0.4.0 (61094533); {@code format-6-early} predates the deployment history. {@code format-7} is from release
+ * 0.5.0 (84f8a4334); {@code format-7-early} predates its stored files, projects and periodic copies.
  */
 @EnabledIfSystemProperty(named = "os.arch", matches = "amd64", disabledReason = "the containers in the data are of x64")
 class StoredDataTest {
@@ -163,6 +172,16 @@ class StoredDataTest {
                                     use.getState().name()))
                             .toList())));
 
+    /** The stored object kinds that format 7 has added. An activity's lease has ended with its command. */
+    private static final List<Content<?>> FORMAT_7_CONTENTS = List.of(new Content<>(
+            Kind.STACK_SOURCE,
+            "NAME-papers/1 NAME-papers 1 true",
+            source -> List.of(
+                    source.getId(),
+                    source.getStack(),
+                    source.getMatched(),
+                    source.getFiles().toStringUtf8().contains("compose.yaml"))));
+
     @ParameterizedTest
     @CsvSource({
         "format-1, 1, 4",
@@ -173,7 +192,8 @@ class StoredDataTest {
         "format-5, 5, 9",
         "format-6-early, 6, 9",
         "format-6, 6, 11",
-        "format-7, 7, 11"
+        "format-7-early, 7, 11",
+        "format-7, 7, 13"
     })
     void readsDataOfEveryStoredFormat(String fixture, int format, int containers) throws Exception {
         // The stored data contains this host name prefix and subnet.
@@ -212,7 +232,8 @@ class StoredDataTest {
     @CsvSource({
         "format-5, 5, 15, sha256:d492c9ebcb0425e72d7730996caaa4660651076c56edf76847580b58c3ff5eba",
         "format-6-early, 6, 16, sha256:882c039fda7c3047e990de18925121fced74b3c8f477d9e66a5aca00603354c8",
-        "format-6, 6, 16, sha256:ea1e5b01d12173129737c623e29b275f659f5b98eccb1c029839f09ccae4c65c"
+        "format-6, 6, 16, sha256:ea1e5b01d12173129737c623e29b275f659f5b98eccb1c029839f09ccae4c65c",
+        "format-7, 7, 17, sha256:9a853880761634b68db7efef93b8945660b065f865a59b9242b15b731af53d51"
     })
     void readsEveryObjectKindFromSnapshotAndLog(
             String fixture, int format, int kinds, String digest, @TempDir Path root) throws Exception {
@@ -220,6 +241,9 @@ class StoredDataTest {
         List<Content<?>> contents = new ArrayList<>(CONTENTS);
         if (format >= 6) {
             contents.addAll(FORMAT_6_CONTENTS);
+        }
+        if (format >= 7) {
+            contents.addAll(FORMAT_7_CONTENTS);
         }
         Store store = new Store();
         List<Commit> commits = new ArrayList<>();
@@ -254,6 +278,60 @@ class StoredDataTest {
                             tuple(3L, Phase.ROLLED_BACK, List.of(), 0L, ""),
                             tuple(4L, Phase.SUCCEEDED, List.of(), 1L, "two"));
         }
+    }
+
+    @Test
+    void readsTheFieldsOfProjectsUsersAndDevices(@TempDir Path root) throws Exception {
+        ClusterState state = replay("format-7", root);
+        Cluster cluster = state.table(Kind.CLUSTER).values().iterator().next();
+
+        assertThat(state.table(Kind.SERVICE).values())
+                .filteredOn(Service::getDown)
+                .map(Kind.SERVICE::name)
+                .containsExactlyInAnyOrder("first-papers_idle", "second-papers_idle");
+        assertThat(state.table(Kind.SERVICE).values())
+                .map(service -> MountLabels.projectDirectory(
+                        service.getSpec().getAnnotations().getLabelsMap(), "/inbox"))
+                .contains("/run/pool/first-papers", "/run/pool/second-papers");
+        assertThat(state.table(Kind.DATA).values())
+                .map(data -> data.getFormerImagesOrDefault("first_gone", ""))
+                .contains("tiny:1");
+        assertThat(state.table(Kind.DASHBOARD_LOGIN).values())
+                .extracting(DashboardLogin::getUser, DashboardLogin::getName)
+                .contains(tuple("first-guest", "first-phone"), tuple("second-guest", "second-phone"));
+        assertThat(cluster.getAcknowledgementsList())
+                .extracting(Acknowledgement::getCode, Acknowledgement::getAllSubjects, Acknowledgement::hasUntil)
+                .containsExactly(tuple("backup_overdue", true, true));
+        assertThat(cluster.getProxy().getLoginPublic()).isTrue();
+        assertThat(cluster.getProxy().getExternalRoutesList())
+                .filteredOn(route -> route.getName().equals("first-printer.home"))
+                .singleElement()
+                .satisfies(route -> assertThat(route.getSettingsMap().values()).contains("first.local", "off"));
+    }
+
+    @Test
+    void readsTheRecordOfAPeriodicCopy(@TempDir Path root) throws Exception {
+        ClusterState state = replay("format-7", root);
+        Cluster cluster = state.table(Kind.CLUSTER).values().iterator().next();
+
+        ProtectionSettings settings =
+                cluster.getStackProtectionsOrThrow("second-history").getSettings();
+        assertThat(settings.getMethod()).isEqualTo(ProtectionSettings.Method.PERIODIC);
+        assertThat(settings.getInterval().getSeconds()).isEqualTo(45 * 60);
+        assertThat(state.table(Kind.VOLUME).values())
+                .filteredOn(VolumeRecord::hasPeriodic)
+                .singleElement()
+                .satisfies(volume -> {
+                    CompleteCopy copy = volume.getPeriodic().getCopy();
+                    assertThat(volume.getName()).isEqualTo("second-history_data");
+                    assertThat(volume.getProtection().getStack()).isEqualTo("second-history");
+                    assertThat(copy.getPass()).isPositive();
+                    assertThat(state.table(Kind.NODE).values())
+                            .filteredOn(node ->
+                                    node.getId().equals(copy.getLocation().getNodeId()))
+                            .extracting(node -> node.getDescription().getHostname())
+                            .containsExactly("stored2");
+                });
     }
 
     private static String previousArgument(StackUpdate update) {

@@ -15,12 +15,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs the same steps with the clients and daemons of the last release and of this build, in all four pairs. */
+/** Runs the same steps with the clients and daemons of a release and of this build, in all four pairs. */
 class ClientDaemonPairsTest {
-    private static final EarlierRelease RELEASE = EarlierRelease.V0_4_0;
-
     private final Lab lab = new Lab("pairs");
 
     @AfterEach
@@ -28,16 +27,17 @@ class ClientDaemonPairsTest {
         lab.close();
     }
 
-    @Test
-    void allPairsHaveTheEffectsOfTheRelease() throws Exception {
+    @ParameterizedTest
+    @EnumSource(names = {"V0_4_0", "V0_5_0"})
+    void allPairsHaveTheEffectsOfTheRelease(EarlierRelease release) throws Exception {
         Future<List<Effect>> released;
         Future<List<Effect>> oldClient;
         Future<List<Effect>> oldDaemon;
         Future<List<Effect>> current;
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            released = threads.submit(owner(1, RELEASE::skep, RELEASE.skepd())::run);
-            oldClient = threads.submit(owner(2, RELEASE::skep, EngineKind.skepd())::run);
-            oldDaemon = threads.submit(owner(3, LabHost::skep, RELEASE.skepd())::run);
+            released = threads.submit(owner(1, release::skep, release.skepd())::run);
+            oldClient = threads.submit(owner(2, release::skep, EngineKind.skepd())::run);
+            oldDaemon = threads.submit(owner(3, LabHost::skep, release.skepd())::run);
             current = threads.submit(owner(4, LabHost::skep, EngineKind.skepd())::run);
         }
 
@@ -69,18 +69,19 @@ class ClientDaemonPairsTest {
                 remove with volumes, exit 0:
                 """.lines().toList());
 
+        List<Effect> ofNewDaemon = release == EarlierRelease.V0_4_0 ? withRemovalsInTheHistory(expected) : expected;
         assertThat(differences(oldDaemon.get(), expected))
                 .as("new client, old daemon")
                 .isEmpty();
-        assertThat(differences(oldClient.get(), withRemovalsInTheHistory(expected)))
+        assertThat(differences(oldClient.get(), ofNewDaemon))
                 .as("old client, new daemon")
                 .isEmpty();
-        assertThat(differences(current.get(), withRemovalsInTheHistory(expected)))
+        assertThat(differences(current.get(), ofNewDaemon))
                 .as("new client, new daemon")
                 .isEmpty();
     }
 
-    /** Applies the one intended difference: since 0.5.0, the removal of a stack has a number like a deployment. */
+    /** Applies the conflict that differences.txt has for remove-and-deploy: since 0.5.0, a removal has a number. */
     private static List<Effect> withRemovalsInTheHistory(List<Effect> released) {
         List<Effect> effects = new ArrayList<>(released);
         int removal = released.stream().map(Effect::step).toList().indexOf("remove");
@@ -93,7 +94,7 @@ class ClientDaemonPairsTest {
                 history.add("Number=" + number
                         + " Phase=succeeded Plain=true Services=[notes_app] Volumes=[] ReturnsTo=null CanReturn=false");
             }
-            effects.set(i, released.get(i).withHistory(history));
+            effects.set(i, released.get(i).withHistory(history.stream().sorted().toList()));
         }
         return effects;
     }
@@ -101,11 +102,11 @@ class ClientDaemonPairsTest {
     private static List<String> differences(List<Effect> actual, List<Effect> expected) {
         List<String> differences = new ArrayList<>();
         for (int i = 0; i < expected.size(); i++) {
-            List<String> added = without(actual.get(i).lines(), expected.get(i).lines());
-            List<String> lost = without(expected.get(i).lines(), actual.get(i).lines());
-            if (!added.isEmpty() || !lost.isEmpty()) {
-                differences.add(
-                        "%n%s: %s instead of %s".formatted(expected.get(i).step(), added, lost));
+            List<String> before = expected.get(i).lines();
+            List<String> after = actual.get(i).lines();
+            if (!after.equals(before)) {
+                differences.add("%n%s: %s instead of %s, or another order"
+                        .formatted(expected.get(i).step(), without(after, before), without(before, after)));
             }
         }
         return differences;

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
@@ -118,6 +119,8 @@ final class OwnerSteps {
                 }
             });
         }
+        // The order of an object's fields means nothing; that of an array's items, such as arguments, stays.
+        specs.sort(Comparator.comparing(line -> line.substring(0, line.indexOf(" = "))));
         effects.add(new Effect(
                 name,
                 result.status(),
@@ -142,6 +145,7 @@ final class OwnerSteps {
                                 "CanReturn"),
                         describe(history.list("Copies"), "Name", "Kind", "Deployment"))
                 .flatMap(List::stream)
+                .sorted()
                 .toList();
     }
 

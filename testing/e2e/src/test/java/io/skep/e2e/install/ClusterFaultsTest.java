@@ -24,6 +24,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The scenarios of {@code skep cluster} that are too long for every test run. {@code bin/cluster-faults} runs them. */
 @Tag("privileged")
@@ -96,13 +98,14 @@ final class ClusterFaultsTest {
         }
     }
 
-    @Test
-    void upgradesTheLastReleaseUnderTrafficAndRollsBackAFailure() throws IOException {
+    @ParameterizedTest
+    @EnumSource(names = {"V0_4_0", "V0_5_0"})
+    void upgradesAReleaseUnderTrafficAndRollsBackAFailure(EarlierRelease earlier) throws IOException {
         try (DebianLab lab = new DebianLab("clu")) {
             ProvisionedLab laptop = new ProvisionedLab(lab);
             List<DebianHost> hosts = lab.addBare(1, 2, 3, 4);
             Path current = packages(lab);
-            Path release = EarlierRelease.V0_4_0.build();
+            Path release = earlier.build();
             String oldSkep = release + "/bin/skep ";
             laptop.run(0, release + "/bin/package --fast --deb old/skep.tar.gz; rm old/skep.tar.gz");
             // The new daemon starts, opens the data, and then fails.
@@ -130,7 +133,7 @@ final class ClusterFaultsTest {
             String build = "cat /usr/lib/skep/program/current";
             List<String> containersBefore = containers(hosts);
             List<String> oldBuilds = onEach(hosts, build);
-            assertThat(onEach(hosts, "skepd --version")).allMatch(version -> version.contains("0.4.0"));
+            assertThat(onEach(hosts, "skepd --version")).allMatch(version -> version.contains(earlier.version()));
 
             List<String> failures = new CopyOnWriteArrayList<>();
             AtomicInteger requests = new AtomicInteger();
@@ -167,8 +170,8 @@ final class ClusterFaultsTest {
                         () ->
                                 onEach(hosts, "curl -s --unix-socket /run/docker.sock http://host/version || true")
                                         .stream()
-                                        .anyMatch(version ->
-                                                version.contains("ApiVersion") && !version.contains("\"0.4.0\"")),
+                                        .anyMatch(version -> version.contains("ApiVersion")
+                                                && !version.contains("\"" + earlier.version() + "\"")),
                         () -> "");
                 List<String> order = laptop.apply(0, "--package " + current)
                         .lines()

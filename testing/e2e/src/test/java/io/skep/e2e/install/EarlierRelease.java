@@ -24,6 +24,15 @@ public enum EarlierRelease {
         this.commit = commit;
     }
 
+    /** Takes a version such as {@code 0.4.0}. */
+    public static EarlierRelease of(String version) {
+        return valueOf("V" + version.replace('.', '_'));
+    }
+
+    public String version() {
+        return name().replaceFirst("V(\\d+)_(\\d+)_(\\d+).*", "$1.$2.$3");
+    }
+
     /** Builds the release unless it is built already, and returns its source tree. */
     public Path build() {
         return TREES.computeIfAbsent(this, _ -> {

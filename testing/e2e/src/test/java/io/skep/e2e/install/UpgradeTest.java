@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** Rolling upgrades of three managers under traffic, from the last release and from feature levels 5 and 2. */
+/** Rolling upgrades of three managers under traffic, from the last release and from feature levels 6, 5 and 2. */
 @Order(2)
 class UpgradeTest {
     private static final String SERVER =
@@ -46,6 +46,20 @@ class UpgradeTest {
 
     @Test
     void fromTheLastRelease() throws Exception {
+        EarlierRelease release = EarlierRelease.V0_5_0;
+        upgradeUnderTraffic(
+                release,
+                () -> assertThat(release.skep(lab.host(3), "stack", "history", "app")
+                                .expect())
+                        .contains("succeeded"));
+        awaitCurrentLevel(lab.host(1));
+        assertThat(levelInUse(lab.host(1))).as("a downgrade is still possible").isEqualTo("7\n");
+        assertThat(get(lab.host(1), "/skep/data")).contains("notes_app", "wiki_app");
+        assertThat(get(lab.host(3), "/skep/stacks/app/source")).contains("compose.yaml");
+    }
+
+    @Test
+    void fromLevelSix() throws Exception {
         upgradeUnderTraffic(EarlierRelease.V0_4_0, () -> {
             assertThat(EarlierRelease.V0_4_0
                             .skep(lab.host(3), "stack", "history", "app")

@@ -7,10 +7,11 @@ import io.skep.e2e.replica.ReplicaCluster.Pair;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Three managers of release 0.4.0 are upgraded one at a time, while a client writes to a replicated volume. */
+/** Three managers of a release are upgraded one at a time, while a client writes to a replicated volume. */
 @Tag("privileged")
 @Tag("slow")
 @Order(4)
@@ -18,10 +19,14 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 final class ReplicaUpgradeTest {
     private static final String VOLUME = Database.SQLITE.fullName();
 
-    @Test
-    void thePairKeepsEveryAcknowledgedRowAndStillFailsOver() {
-        try (ReplicaCluster cluster =
-                new ReplicaCluster("rup", List.of(Database.SQLITE), EarlierRelease.V0_4_0.build())) {
+    /** The replicas of 0.4.0 are preallocated, and those of later releases are sparse. */
+    @ParameterizedTest
+    @EnumSource(names = {"V0_4_0", "V0_5_0"})
+    void thePairKeepsEveryAcknowledgedRowAndStillFailsOver(EarlierRelease release) {
+        try (ReplicaCluster cluster = new ReplicaCluster("rup", List.of(Database.SQLITE), release.build())) {
+            if (release != EarlierRelease.V0_4_0) {
+                cluster.omitSizeLabel(Database.SQLITE);
+            }
             cluster.form();
             cluster.deploy(1, "replicated", "1", "").expect();
             Pair before = cluster.awaitSync(VOLUME);
@@ -32,9 +37,9 @@ final class ReplicaUpgradeTest {
             try (RowWriter writer = new RowWriter(cluster.lab, Database.SQLITE)) {
                 assertThat(writer.awaitWrites()).isEqualTo(before.primary());
                 for (int guest : List.of(before.standby(), before.primary(), third)) {
-                    assertThat(cluster.version(guest)).isEqualTo("0.4.0");
+                    assertThat(cluster.version(guest)).isEqualTo(release.version());
                     cluster.upgrade(guest);
-                    assertThat(cluster.version(guest)).isNotEqualTo("0.4.0");
+                    assertThat(cluster.version(guest)).isNotEqualTo(release.version());
                     cluster.awaitSync(VOLUME);
                     writer.verify();
                 }

@@ -5,6 +5,7 @@ hosts:
   - {address: oak, user: root, role: manager, engine: skep, advertise: 192.168.1.11, labels: {disk: ssd}, daemon: {debug: true}}
   - {address: elm, role: worker, engine: docker, labels: [disk=hdd]}
   - ash
+  - {address: pi, role: witness}
 # The keys of daemon.json that have keys of their own.
 daemon:
   builder: {gc: {enabled: true, defaultKeepStorage: 1GB}}
@@ -26,6 +27,7 @@ proxy:
   routes:
     nas.home: http://192.168.1.60
     router.home: {url: "https://192.168.1.1", access: lan, options: [hsts], tls: public, tls-name: router.example, login: all, login-exempt: lan}
+    printer.home: {url: "https://192.168.1.2", tls: unverified, tls-legacy: true, host-header: printer.local, probe: /status}
     old.home: {redirect: nas.home}
   acme:
     email: admin@example.org

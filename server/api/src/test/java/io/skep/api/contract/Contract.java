@@ -1,10 +1,12 @@
 package io.skep.api.contract;
 
 import java.io.IOException;
+import java.lang.module.ModuleDescriptor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,16 +23,25 @@ public final class Contract {
 
     public record Subject(String name, Set<String> facts) {}
 
-    /** Returns the directory of each recorded release. */
+    /** Returns the directory of each recorded release, oldest first. */
     public static List<Path> releases(Path sourceTree) throws IOException {
         try (Stream<Path> entries = Files.list(sourceTree.resolve("testing/contract"))) {
-            List<Path> releases =
-                    entries.filter(entry -> !entry.endsWith("inputs")).sorted().toList();
+            List<Path> releases = entries.filter(entry -> version(entry).matches("[\\d.]+"))
+                    .sorted(Comparator.comparing(Contract::version, Contract::compareVersions))
+                    .toList();
             if (releases.isEmpty()) {
                 throw new IOException("testing/contract has no recorded release");
             }
             return releases;
         }
+    }
+
+    public static String version(Path release) {
+        return release.getFileName().toString();
+    }
+
+    public static int compareVersions(String one, String other) {
+        return ModuleDescriptor.Version.parse(one).compareTo(ModuleDescriptor.Version.parse(other));
     }
 
     public static Contract read(Path file) throws IOException {
@@ -73,17 +84,10 @@ public final class Contract {
                 missing.add(subject.name());
             } else {
                 subject.facts().stream()
-                        .filter(fact -> !facts.contains(fact) && !isRelaxed(fact, facts))
+                        .filter(fact -> !facts.contains(fact))
                         .forEach(fact -> missing.add(subject.name() + ": " + fact));
             }
         }
         return missing;
-    }
-
-    /** A command whose only required argument has become optional still accepts every earlier call. */
-    private static boolean isRelaxed(String fact, Set<String> later) {
-        return fact.equals("requires [argument 0]")
-                ? later.contains("requires []")
-                : fact.startsWith("argument 0 ") && later.contains(fact.replace("arity 1..*", "arity 0..*"));
     }
 }

@@ -3,6 +3,7 @@ package io.skep.architecture.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.api.contract.Contract;
+import io.skep.api.contract.Differences;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
@@ -19,7 +20,7 @@ class PublicNamesTest {
     void keepsTheNamesAndTypesOfEachRelease() throws Exception {
         Contract current = PublicNames.describe(ROOT, ROOT.resolve("testing/contract/inputs"));
         for (Path release : Contract.releases(ROOT)) {
-            assertThat(Contract.read(release.resolve("names.txt")).missingFrom(current))
+            assertThat(Differences.promises(release, "names.txt").missingFrom(current))
                     .as("%s: %s", release.getFileName(), Contract.ADVICE)
                     .isEmpty();
         }
@@ -38,12 +39,13 @@ class PublicNamesTest {
         assertThat(released.missingFrom(new Contract())).containsExactly("up");
     }
 
+    /** A script whose list of names is empty was stopped by the usage error, and would now act on a default. */
     @Test
-    void anArgumentMayBecomeOptionalButNotRequired() {
-        assertThat(withNames("1..*").missingFrom(withNames("0..*"))).isEmpty();
+    void anArgumentMayBecomeNeitherOptionalNorRequired() {
+        assertThat(withNames("1..*").missingFrom(withNames("0..*"))).contains("up: requires [argument 0]");
         assertThat(withNames("0..*").missingFrom(withNames("1..*"))).contains("up: requires []");
         assertThat(withNames("1..*").missingFrom(command()))
-                .containsExactly("up: argument 0 string, arity 1..*, repeatable");
+                .containsExactly("up: argument 0 string, arity 1..*, repeatable", "up: requires [argument 0]");
     }
 
     private static Contract withNames(String arity) {

@@ -63,13 +63,15 @@ final class ContractSession implements AutoCloseable {
 
     private LabHost addHost(int number) {
         LabHost host = lab.add(number);
-        // The shell replaces the lab's skepd, its first argument, with that of the build.
-        host.startWithContainers(
-                List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", build + "/bin/skepd"),
-                "--metrics-addr=" + host.address() + ":9323",
-                "--metrics-containers");
+        startDaemon(host, build, "--metrics-addr=" + host.address() + ":9323", "--metrics-containers");
         host.load(lab.image());
         return host;
+    }
+
+    /** Starts the daemon of any build with the same settings. */
+    static void startDaemon(LabHost host, Path build, String... flags) {
+        // The shell replaces the lab's skepd, its first argument, with that of the build.
+        host.startWithContainers(List.of("sh", "-c", "shift; exec \"$0\" \"$@\"", build + "/bin/skepd"), flags);
     }
 
     Outcome run(String step, Path socket) throws IOException {
@@ -124,9 +126,9 @@ final class ContractSession implements AutoCloseable {
         // The others use their own standard streams, or take no --host.
         if (build.equals(HOME)
                 && words.getFirst().equals("skep")
-                && !words.get(1).matches("exec|run|certs|daemon|cluster|-.*")
-                && !words.contains("verify")
-                && !words.containsAll(List.of("stack", "config"))) {
+                && !words.get(1).matches("certs|daemon|cluster|completion|-.*")
+                && words.stream().noneMatch(word -> word.matches("exec|verify"))
+                && !String.join(" ", words).matches("skep (run|stack config|compose .*(run|config|version))\\b.*")) {
             return SkepCli.run(Shell.COMMAND_TIMEOUT, environment, words.subList(1, words.size()));
         }
         List<String> command = new ArrayList<>(words);
@@ -148,8 +150,9 @@ final class ContractSession implements AutoCloseable {
     private static Outcome outcome(String result, String out, String err) throws IOException {
         Set<String> facts = new TreeSet<>(Set.of(result));
         if (out.startsWith("{") || out.startsWith("[")) {
-            for (String line : out.lines().toList()) {
-                facts.addAll(JsonShape.of(JsonTree.read(line.getBytes(StandardCharsets.UTF_8))));
+            boolean indented = out.startsWith("\n", 1);
+            for (String document : indented ? List.of(out) : out.lines().toList()) {
+                facts.addAll(JsonShape.of(JsonTree.read(document.getBytes(StandardCharsets.UTF_8))));
             }
         }
         return new Outcome(facts, result + ": " + err + out);

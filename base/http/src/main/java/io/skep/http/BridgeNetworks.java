@@ -128,7 +128,12 @@ public final class BridgeNetworks {
             labels.putIfAbsent("com.docker.compose.network", name.substring(stack.length() + 1));
         }
         labels.remove("com.docker.compose.config-hash");
-        Stream.of(SkepLabel.ADOPTED, SkepLabel.NETWORK_NODE, SkepLabel.NETWORK_READER, SkepLabel.RESERVED)
+        Stream.of(
+                        SkepLabel.ADOPTED,
+                        SkepLabel.NETWORK_NODE,
+                        SkepLabel.NETWORK_READER,
+                        SkepLabel.IPV6_NAT,
+                        SkepLabel.RESERVED)
                 .forEach(label -> labels.remove(label.key()));
         return labels;
     }

@@ -2,6 +2,7 @@ package io.skep.network;
 
 import io.skep.common.EngineException;
 import io.skep.common.Subnet;
+import io.skep.common.label.SkepLabel;
 import io.skep.engine.record.NetworkIpamConfig;
 import io.skep.engine.record.NetworkMember;
 import io.skep.engine.record.NetworkRecord;
@@ -182,6 +183,12 @@ public final class LocalNetwork {
 
     boolean isPredefined() {
         return isDefault() || name().equals(HOST) || name().equals(NONE);
+    }
+
+    /** Whether the routing mesh forwards IPv6 clients to the tasks on this network. */
+    boolean hasIpv6Nat() {
+        return isBridge()
+                && record.getLabelsOrDefault(SkepLabel.IPV6_NAT.key(), "").equals("true");
     }
 
     boolean isIccEnabled() {

@@ -20,6 +20,7 @@ import io.skep.network.overlay.ClusterNetworks;
 import io.skep.network.overlay.OverlayNetwork;
 import io.skep.network.probe.DataPathMonitor;
 import io.skep.network.service.KernelServiceNetwork;
+import io.skep.network.service.ServiceNetwork;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -346,6 +347,21 @@ public final class Networks implements AutoCloseable {
         return store.byName(LocalNetwork.GATEWAY_BRIDGE)
                 .map(each -> each.members().get(containerId))
                 .map(each -> Subnet.parse(each.getIpv4Address()).address());
+    }
+
+    /** Returns the addresses to which the routing mesh leads a task's published ports. */
+    public Optional<ServiceNetwork.Location.Local> location(String containerId) {
+        // Replies follow the default route, which leads through the first of these networks.
+        InetAddress ipv6 = store.all().stream()
+                .filter(each -> (each.isBridge() || each.usesSubInterfaces()) && !each.isGatewayBridge())
+                .filter(each -> !each.record().getInternal() && each.members().containsKey(containerId))
+                .min(Comparator.comparing(LocalNetwork::name))
+                .filter(LocalNetwork::hasIpv6Nat)
+                .map(each -> each.members().get(containerId))
+                .filter(member -> !member.getIpv6Address().isEmpty())
+                .map(member -> Subnet.parse(member.getIpv6Address()).address())
+                .orElse(null);
+        return gatewayBridgeAddress(containerId).map(address -> new ServiceNetwork.Location.Local(address, ipv6));
     }
 
     /**

@@ -7,6 +7,7 @@ import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.HostConfig;
+import io.skep.engine.record.NetworkMember;
 import io.skep.engine.record.PortBinding;
 import io.skep.engine.record.PortBindings;
 import io.skep.network.kernel.NetworkNamespace;
@@ -198,6 +199,27 @@ final class FilteredPortsTest {
         reconcile();
         assertThat(isOpen(HOST_IPV6, 8080)).isTrue();
         assertThat(host(six + " -S")).doesNotContain("MARK");
+    }
+
+    /** Forwarding bypasses the host's input rules, which an upgrade must not do to an existing network. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theMeshForwardsIpv6ClientsOnlyOnALabelledNetwork(boolean labelled) throws IOException {
+        engine.networks()
+                .create(CreateNetwork.newBuilder()
+                        .setName("six")
+                        .setEnableIpv6(true)
+                        .putAllLabels(labelled ? Map.of("io.skep.ipv6-nat", "true") : Map.of())
+                        .build());
+        TestContainer web = server("six", "", 8080);
+        LocalNetwork gateway = engine.networks().gatewayBridge();
+        gateway.join(
+                web.id(),
+                NetworkMember.newBuilder().setIpv4Address("172.24.248.2/21").build());
+        String address = web.record().getEndpointsOrThrow("six").getGlobalIpv6Address();
+        assertThat(engine.networks().location(web.id()).orElseThrow().ipv6())
+                .isEqualTo(labelled ? InetAddress.ofLiteral(address) : null);
+        gateway.leave(web.id());
     }
 
     @Test

@@ -29,10 +29,13 @@ final class TaskAnnouncement {
      * Builds the announcement.
      *
      * @param names the DNS names that resolve to this task's container only
-     * @param outside the container's node-local address, for published ports
+     * @param outside the container's node-local addresses, for published ports
      */
     static EndpointAnnouncement of(
-            Task task, NetworkAttachment attachment, Set<String> names, @Nullable InetAddress outside) {
+            Task task,
+            NetworkAttachment attachment,
+            Set<String> names,
+            ServiceNetwork.Location.@Nullable Local outside) {
         boolean ingress = attachment.getNetwork().getSpec().getIngress();
         return new EndpointAnnouncement(
                 TaskTemplates.name(task),

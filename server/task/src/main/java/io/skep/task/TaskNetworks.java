@@ -251,9 +251,7 @@ final class TaskNetworks {
                                         task,
                                         attachment,
                                         names,
-                                        networks.get()
-                                                .gatewayBridgeAddress(container.id())
-                                                .orElse(null)));
+                                        networks.get().location(container.id()).orElse(null)));
                 acknowledgements.add(announced.toCompletableFuture());
             }
         }

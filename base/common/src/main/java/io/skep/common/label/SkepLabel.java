@@ -604,6 +604,15 @@ public enum SkepLabel {
             OPERATOR,
             "a host name",
             "a bridge, macvlan or ipvlan network has its subnets on that node, and its tasks run only there"),
+    IPV6_NAT(
+            "io.skep.ipv6-nat",
+            List.of(NETWORK),
+            USER,
+            8,
+            ADMIN,
+            "true",
+            "on a bridge network with IPv6, published ports forward IPv6 clients to their node's tasks, which see the"
+                    + " clients' addresses"),
     NETWORK_READER(
             "io.skep.adopted.near",
             List.of(NETWORK),

@@ -53,9 +53,9 @@ final class AddressFindings {
                         !container.fields("HostConfig", "PortBindings").isEmpty())) {
             findings.add(AdoptionFindings.note(
                     FindingCode.ADOPTION_NETWORK_DIFFERS,
-                    "the projects' ports open on every node, and apps see the addresses of IPv4 clients; IPv6 clients and a proxy on"
-                            + " the host itself come from the network " + BridgeNetworks.GATEWAY_BRIDGE
-                            + ", which an app's list of trusted proxies may lack"));
+                    "the projects' ports open on every node, and apps see the addresses of IPv4 clients; relayed IPv6 clients and a"
+                            + " proxy on the host itself come from the network " + BridgeNetworks.GATEWAY_BRIDGE
+                            + ", so check the apps' allow lists and trusted proxies"));
         }
     }
 

@@ -1,9 +1,11 @@
 package io.skep.provision.adopt;
 
+import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
 import io.skep.http.BridgeNetworks;
@@ -23,6 +25,8 @@ public final class ContainerAdopter implements WorkloadAdopter {
     /** The containers' files may be large. A lost connection is noticed by ssh. */
     private static final Duration CREATION_TIMEOUT = Duration.ofHours(24);
 
+    private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
+    private static final String IPV6_NAT = "Ipv6Nat";
     private static final int CONFLICT = 409;
 
     @Override
@@ -54,12 +58,16 @@ public final class ContainerAdopter implements WorkloadAdopter {
         steps.forEach(step -> findings.add(step.finding()));
         findings.addAll(
                 AddressFindings.of(source.docker(), steps, manager == null ? List.of() : manager.list("/services")));
-        return new Plan(findings, Map.of());
+        FirewallReview firewall = new FirewallReview(source.shell().run(FirewallReview.SCRIPT, Map.of(), READ_TIMEOUT));
+        boolean ipv6Nat = firewall.allowsIpv6Nat()
+                && (manager == null || manager.call(ClusterRoutes.FEATURES.at()).level() >= SkepLabel.IPV6_NAT.level());
+        findings.addAll(firewall.findings(source.docker(), steps, ipv6Nat));
+        return new Plan(findings, Map.of(IPV6_NAT, ipv6Nat));
     }
 
     @Override
     public void prepare(Target target, JsonView saved) throws IOException {
-        createNetworks(target.docker(), target.engine(), target.manager(), target.nodeId());
+        createNetworks(target.docker(), target.engine(), target.manager(), target.nodeId(), saved.flag(IPV6_NAT));
         if (!new PlainContainers(target.docker()).all().isEmpty()) {
             String output =
                     target.shell().run("skepd adopt create-containers </dev/null\n", Map.of(), CREATION_TIMEOUT);
@@ -69,7 +77,8 @@ public final class ContainerAdopter implements WorkloadAdopter {
     }
 
     /** Decides again, one host at a time, because another host of the same adoption may have added networks. */
-    private synchronized void createNetworks(DockerSnapshot docker, ApiClient engine, ApiClient manager, String nodeId)
+    private synchronized void createNetworks(
+            DockerSnapshot docker, ApiClient engine, ApiClient manager, String nodeId, boolean ipv6Nat)
             throws IOException {
         createGatewayBridge(engine);
         String node = manager.get("/nodes/" + nodeId).text("Description", "Hostname");
@@ -89,7 +98,7 @@ public final class ContainerAdopter implements WorkloadAdopter {
                 case OVERLAY, RENUMBERED, TIED -> {
                     List<JsonView> listed = manager.list("/networks");
                     if (!find(listed, name, "swarm").has()) {
-                        manager.post("/networks/create", mapping.request(step, node, listed));
+                        manager.post("/networks/create", mapping.request(step, node, listed, ipv6Nat));
                     }
                 }
             }

@@ -67,6 +67,10 @@ record DockerNetwork(DockerSnapshot docker, JsonView json) {
                 .anyMatch(member -> DockerSnapshot.project(member).isEmpty());
     }
 
+    boolean isIpv6Bridge() {
+        return json.text("Driver").equals("bridge") && json.flag("EnableIPv6");
+    }
+
     List<String> fixedAddresses() {
         return members().stream()
                 .flatMap(member -> Stream.of("IPv4Address", "IPv6Address")

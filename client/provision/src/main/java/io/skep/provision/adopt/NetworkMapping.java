@@ -171,8 +171,9 @@ final class NetworkMapping {
      *
      * @param node the host name of the adopted node
      * @param listed a manager's current networks
+     * @param ipv6Nat whether a bridge with IPv6 forwards IPv6 clients to its tasks
      */
-    Map<String, Object> request(Step step, String node, List<JsonView> listed) {
+    Map<String, Object> request(Step step, String node, List<JsonView> listed, boolean ipv6Nat) {
         DockerNetwork network = step.network();
         Map<String, Object> request = BridgeNetworks.request(network.json());
         Map<String, String> labels = new JsonView(request).texts("Labels");
@@ -189,6 +190,9 @@ final class NetworkMapping {
         if (step.outcome() == Outcome.TIED) {
             // It belongs to no stack, or a removal and a deployment would replace it with an overlay.
             labels.put(SkepLabel.NETWORK_NODE.key(), node);
+            if (ipv6Nat && network.isIpv6Bridge()) {
+                labels.put(SkepLabel.IPV6_NAT.key(), "true");
+            }
         } else {
             if (!network.project().isEmpty()) {
                 labels.put(BridgeNetworks.STACK_LABEL, network.project());

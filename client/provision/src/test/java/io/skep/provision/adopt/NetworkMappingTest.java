@@ -87,7 +87,7 @@ final class NetworkMappingTest {
         NetworkMapping mapping = new NetworkMapping(docker("'bridge'", "shop", "", ""), cluster);
 
         assertThat(BridgeNetworks.subnets(
-                        new JsonView(mapping.request(mapping.steps().getFirst(), "oak", cluster))))
+                        new JsonView(mapping.request(mapping.steps().getFirst(), "oak", cluster, true))))
                 .containsExactly(Subnet.parse("172.17.128.0/24"));
     }
 }

@@ -471,8 +471,8 @@ public final class ClusterNetworks implements AutoCloseable {
             if (joined == null || endpoint == null) {
                 return CompletableFuture.completedFuture(null);
             }
-            if (announcement.gatewayBridgeAddress() != null) {
-                joined.gatewayBridgeAddresses.put(endpointId, announcement.gatewayBridgeAddress());
+            if (announcement.location() != null) {
+                joined.locations.put(endpointId, announcement.location());
             }
             if (tracked != null && !tracked.ports.equals(announcement.ports()) && joined.network.ingress()) {
                 tracked.ports = announcement.ports();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param serviceNames aliases of the service
  * @param virtualAddress the service's virtual IP on this network, or null for DNS round robin
  * @param ports ingress ports and bound ports; only on the ingress network
- * @param gatewayBridgeAddress the container's address on the gateway bridge; only on the ingress network
+ * @param location where this node reaches the container; only on the ingress network
  */
 public record EndpointAnnouncement(
         String name,
@@ -28,7 +28,7 @@ public record EndpointAnnouncement(
         Set<String> serviceNames,
         @Nullable InetAddress virtualAddress,
         List<ServiceNetwork.Port> ports,
-        @Nullable InetAddress gatewayBridgeAddress) {
+        ServiceNetwork.Location.@Nullable Local location) {
     /** Docker Engine's placeholder for a missing address. */
     private static final String NO_ADDRESS = "<nil>";
 

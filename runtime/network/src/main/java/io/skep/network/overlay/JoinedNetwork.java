@@ -2,6 +2,7 @@ package io.skep.network.overlay;
 
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.PeerRecord;
+import io.skep.network.service.ServiceNetwork;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,8 +56,8 @@ final class JoinedNetwork {
     /** The {@link AliasRecords} that these endpoints have announced: by endpoint id, then by key. */
     final Map<String, Map<String, EndpointRecord>> aliasRecords = new HashMap<>();
 
-    /** The gateway bridge addresses of these endpoints; only on the ingress network. */
-    final Map<String, InetAddress> gatewayBridgeAddresses = new HashMap<>();
+    /** Where this node reaches these endpoints; only on the ingress network. */
+    final Map<String, ServiceNetwork.Location.Local> locations = new HashMap<>();
 
     /** The addresses and hosts of remote endpoints, by endpoint id. */
     final Map<String, RemoteEntry<PeerRecord>> peers = new HashMap<>();

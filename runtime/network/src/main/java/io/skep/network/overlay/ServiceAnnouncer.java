@@ -271,7 +271,7 @@ final class ServiceAnnouncer {
         EndpointRecord before = joined.own.remove(endpointId);
         announcements.complete(endpointId);
         withdrawals.complete(endpointId);
-        joined.gatewayBridgeAddresses.remove(endpointId);
+        joined.locations.remove(endpointId);
         joined.serving.remove(endpointId);
         joined.aliases.remove(endpointId);
         syncAliases(joined, endpointId);

@@ -261,8 +261,7 @@ final class ServiceBindings {
     private Optional<ServiceNetwork.Location> locate(JoinedNetwork ingress, String endpoint) {
         RemoteEntry<EndpointRecord> remote = ingress.records.get(endpoint);
         if (remote == null) {
-            return Optional.ofNullable(ingress.gatewayBridgeAddresses.get(endpoint))
-                    .map(ServiceNetwork.Location.Local::new);
+            return Optional.ofNullable(ingress.locations.get(endpoint));
         }
         return runsSkep(remote)
                 ? ingress.host(endpoint).map(ServiceNetwork.Location.SkepNode::new)

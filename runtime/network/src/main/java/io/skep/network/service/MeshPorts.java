@@ -113,6 +113,16 @@ final class MeshPorts {
         return Optional.ofNullable(held.get(port)).map(Binding::translated);
     }
 
+    /** Whether this host serves a port to the IPv6 clients of other hosts. */
+    boolean hasIpv6(HostPort port) {
+        Binding binding = held.get(port);
+        return binding != null
+                && binding.sockets().stream()
+                        .anyMatch(each -> each instanceof PortReservations.Reservation reserved
+                                && reserved.address().getAddress() instanceof Inet6Address address
+                                && !address.isLoopbackAddress());
+    }
+
     /** Whether {@link #isOutdated} may become true. */
     boolean needsPolling() {
         return !conflicts.isEmpty() || !addresses.isEmpty();

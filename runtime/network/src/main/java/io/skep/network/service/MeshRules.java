@@ -76,10 +76,31 @@ final class MeshRules {
               type filter hook output priority filter; policy accept;
               ip saddr PROXY_PROBE tcp flags & (syn | rst) == 0 drop
              }
+             # Rules in DOCKER-USER expect a container's private address and its port, as they get for a local task. So the
+             # addresses of the tunnel appear as that of the gateway bridge there, and conntrack restores them afterwards.
+             map targets { type ipv4_addr . inet_proto . inet_service : inet_service; }
+             chain before-firewall {
+              type filter hook forward priority -1; policy accept;
+              oifname "LINK" tcp flags syn tcp option maxseg size set rt mtu
+              ct state related,invalid,untracked return
+              ct direction original ct reply ip saddr TUNNEL tcp dport set ip daddr . meta l4proto . tcp dport map @targets
+              ct direction original ct reply ip saddr TUNNEL meta l4proto udp th dport set ip daddr . meta l4proto . th dport map @targets
+              ip saddr TUNNEL ip saddr set GATEWAY
+              ip daddr TUNNEL ip daddr set GATEWAY
+             }
+             chain after-firewall {
+              type filter hook forward priority 1; policy accept;
+              ct state related,invalid,untracked return
+              ct direction original ct original ip saddr TUNNEL ip saddr set ct original ip saddr
+              ct direction original ct reply ip saddr TUNNEL ip daddr set ct reply ip saddr
+              ct direction original ct reply ip saddr TUNNEL meta l4proto tcp tcp dport set ct reply proto-src
+              ct direction original ct reply ip saddr TUNNEL meta l4proto udp th dport set ct reply proto-src
+              ct direction reply ct reply ip saddr TUNNEL ip saddr set ct reply ip saddr
+              ct direction reply ct original ip saddr TUNNEL ip daddr set ct original ip saddr
+             }
              # The host's own firewall lets these links through, so only published ports may pass here.
              chain forward {
               type filter hook forward priority filter; policy accept;
-              oifname "LINK" tcp flags syn tcp option maxseg size set rt mtu
               ct status dnat accept
               iifname { "LINK", "STOCK" } drop
               oifname { "LINK", "STOCK" } drop
@@ -126,6 +147,8 @@ final class MeshRules {
                 .replace("PROXY_ADDRESS", Subnet.text(ingress.proxyAddress()))
                 .replace("PROXY_TAG", "0x" + Integer.toHexString(RoutingMesh.PROXY_MARK))
                 .replace("PROXY_PROBE", Subnet.text(BackendProbe.SOURCE))
+                .replace("TUNNEL", "250.0.0.0-253.255.255.255")
+                .replace("GATEWAY", Subnet.text(subnet.at(1)))
                 .replace("LINK", RoutingMesh.LINK)
                 .replace("SUBNET", subnet.toString())
                 .replace("ALIASES", IngressGateway.aliases(subnet).toString())

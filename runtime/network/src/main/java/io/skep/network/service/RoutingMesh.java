@@ -140,6 +140,7 @@ final class RoutingMesh {
 
     private @Nullable IngressState joined;
     private final MeshPorts ports;
+    private final MeshIpv6Ports ipv6Ports;
     private boolean retriesPorts;
     private Set<InetAddress> targets = Set.of();
     private long revision;
@@ -148,6 +149,7 @@ final class RoutingMesh {
     RoutingMesh(NetworkNamespace host, PortReservations reservations, NodeConditions conditions, Executor executor) {
         this.host = host;
         this.ports = new MeshPorts(host, reservations, conditions);
+        this.ipv6Ports = new MeshIpv6Ports(host);
         this.executor = executor;
     }
 
@@ -265,6 +267,7 @@ final class RoutingMesh {
             IngressState state = joined;
             if (state != null) {
                 state.rules.remove();
+                ipv6Ports.remove();
                 for (int mark : state.tunnel.marks(RULE_PRIORITY)) {
                     state.tunnel.deleteMarkedRoute(mark, RULE_PRIORITY);
                 }
@@ -331,6 +334,8 @@ final class RoutingMesh {
                     state.tunnel.addMarkedRoute(route, state.ingress.bridge(), RULE_PRIORITY);
                 }
             }
+            // First, because the relay reaches a task as soon as the other rules do.
+            ipv6Ports.apply(all.tasks(), ports::hasIpv6);
             state.rules.apply(all.rules());
             DesiredState before = state.unknown ? new DesiredState() : state.applied;
             Set<InetAddress> drained = without(state.applied.enabled(), all.enabled());
@@ -405,6 +410,7 @@ final class RoutingMesh {
      * @param reached DNAT target addresses
      * @param enabled the targets that get new connections
      * @param udpPorts published UDP ports that have an enabled task
+     * @param tasks those of each service, by their ports
      */
     private record DesiredState(
             List<HostVxlanLink.MarkedRoute> routes,
@@ -413,7 +419,8 @@ final class RoutingMesh {
             Set<InetAddress> reached,
             Set<InetAddress> enabled,
             Set<HostPort> udpPorts,
-            Map<ProxyBackend, ProxyTargets> proxied) {
+            Map<ProxyBackend, ProxyTargets> proxied,
+            List<Map<List<Port>, List<Task>>> tasks) {
         DesiredState() {
             this(
                     new ArrayList<>(),
@@ -422,7 +429,8 @@ final class RoutingMesh {
                     new HashSet<>(),
                     new HashSet<>(),
                     new HashSet<>(),
-                    new HashMap<>());
+                    new HashMap<>(),
+                    new ArrayList<>());
         }
     }
 
@@ -461,6 +469,7 @@ final class RoutingMesh {
         }
         Map<HostPort, List<String>> targetsByPort = new HashMap<>();
         for (PublishedService service : all) {
+            wanted.tasks().add(service.tasks());
             service.tasks()
                     .forEach((group, tasks) -> TunnelPorts.of(group)
                             .forEach((port, tunnelPort) -> targetsByPort
@@ -524,6 +533,7 @@ final class RoutingMesh {
                     NetworkDiff.RESTART_ENGINE);
         }
         comparison.compare(WHERE, host, "ip " + TABLE, draft -> state.rules.write(draft, wanted.rules()));
+        ipv6Ports.compare(comparison, WHERE);
         if (differences
                 .inventory(host)
                 .compareLink(differences, WHERE, LINK, addresses(state.ingress), NetworkDiff.RESTART_ENGINE)) {
@@ -572,6 +582,7 @@ final class RoutingMesh {
     private void rebuild(IngressState state) throws IOException {
         state.unknown = true;
         state.rules.invalidate();
+        ipv6Ports.invalidate();
         HostVxlanLink before = state.tunnel;
         state.tunnel = openTunnel(state.ingress);
         before.close();
@@ -612,6 +623,12 @@ final class RoutingMesh {
                     // Linux translates the port inside the task, and Windows on the node that the client called.
                     number = stock.windows() ? port.target() : port.published();
                 }
+            }
+            if (!(task.location() instanceof Location.Local)) {
+                rules.element(
+                        "targets",
+                        Subnet.text(address) + " . " + port.protocol() + " . " + number,
+                        Integer.toString(port.target()));
             }
             wanted.reached().add(address);
             if (task.enabled()) {

@@ -137,8 +137,17 @@ public interface ServiceNetwork extends AutoCloseable {
 
     /** The location of a task. */
     sealed interface Location {
-        /** On this node, with this address on the gateway bridge. */
-        record Local(InetAddress address) implements Location {}
+        /**
+         * On this node.
+         *
+         * @param address on the gateway bridge
+         * @param ipv6 the address to which this node forwards IPv6 clients; null if it relays them
+         */
+        record Local(InetAddress address, @Nullable InetAddress ipv6) implements Location {
+            public Local(InetAddress address) {
+                this(address, null);
+            }
+        }
 
         /** On another node that runs Skep. */
         record SkepNode(InetAddress vtep) implements Location {}

@@ -128,7 +128,14 @@ final class ClusterNetworksTest {
 
     private static EndpointAnnouncement task(String name, @Nullable InetAddress outside, Port... ports) {
         return new EndpointAnnouncement(
-                "shop." + name, Set.of(name), "shop", "s1", Set.of("store"), VIRTUAL, List.of(ports), outside);
+                "shop." + name,
+                Set.of(name),
+                "shop",
+                "s1",
+                Set.of("store"),
+                VIRTUAL,
+                List.of(ports),
+                outside == null ? null : new Location.Local(outside));
     }
 
     private static boolean reaches(NetworkNamespace from, String address) throws IOException {

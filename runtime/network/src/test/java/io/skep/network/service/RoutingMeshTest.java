@@ -297,6 +297,75 @@ final class RoutingMeshTest {
         udp("a", "::1", "task-b 10.0.0.1");
     }
 
+    @Test
+    void aTaskWithARoutedIpv6AddressSeesItsIpv6Clients() throws IOException {
+        machines.run("a", "ip address add fd00::1/64 dev eth0 nodad");
+        machines.run("client", "ip address add fd00::100/64 dev eth0 nodad");
+        machines.run("a", "sysctl -w net.ipv6.conf.all.forwarding=1 net.ipv6.conf.default.accept_dad=0");
+        machines.bridge("a", "six", "fd00:6::1/64");
+        machines.run("task-a", "sysctl -w net.ipv6.conf.default.accept_dad=0");
+        machines.plug("task-a", "eth2", "fd00:6::3/64", "a", "six");
+        machines.run("task-a", "ip route add default via fd00:6::1");
+        Location routed = new Location.Local(InetAddress.ofLiteral("172.18.0.3"), InetAddress.ofLiteral("fd00:6::3"));
+        List<Task> tasks = List.of(
+                new Task(InetAddress.ofLiteral("10.0.0.101"), true, routed),
+                new Task(InetAddress.ofLiteral("10.0.0.103"), true, routed));
+        a.publish("s1", "web", Map.of(PORTS, tasks));
+        String seen = "task-a " + InetAddress.ofLiteral("fd00::100").getHostAddress();
+        assertThat(machines.request("client", "fd00::1", 8080)).isEqualTo(seen);
+        assertThat(machines.request("client", "fd00::1", 8080)).isEqualTo(seen);
+        udp("client", "fd00::1", seen);
+        assertThat(machines.request("client", "10.0.0.1", 8080)).isEqualTo("task-a 10.0.0.100");
+        assertThat(differences()).isEmpty();
+
+        machines.run("a", "nft delete table inet skep_mesh_ipv6");
+        assertThat(differences()).hasSize(1);
+
+        a.publish("s1", "web", Map.of(List.of(bound("tcp", "127.0.0.1", 80), bound("tcp", "::1", 80)), tasks));
+        assertRefused("client", "fd00::1");
+        assertThat(machines.run("a", "nft list tables")).doesNotContain("ipv6");
+    }
+
+    @Test
+    void dockerUserSeesARemoteTaskLikeALocalOne() throws IOException {
+        ProxyBackend backend = proxyToB(80);
+        publishFromB(Port.forProxy(80), PORTS.getFirst(), PORTS.getLast());
+        for (String host : List.of("a", "b")) {
+            new Firewall(
+                            machines.get(host),
+                            "engine",
+                            () -> new Firewall.Rules(List.of(), List.of(), List.of("gateway", RoutingMesh.LINK)))
+                    .apply();
+        }
+        // As ufw-docker does it: only private sources may open connections to private addresses.
+        String trusted = "iptables -A DOCKER-USER -s 172.16.0.0/12 -j RETURN";
+        String closed = "iptables -A DOCKER-USER -d 172.16.0.0/12 -j DROP";
+        machines.run("a", trusted);
+        machines.run("a", closed);
+        assertThat(machines.isDropped("client", "10.0.0.1", 8080)).isTrue();
+
+        machines.run("a", "iptables -I DOCKER-USER -p tcp --dport 80 -j ACCEPT");
+        machines.run("a", "iptables -I DOCKER-USER -p udp --dport 80 -j ACCEPT");
+        assertThat(machines.request("client", "10.0.0.1", 8080)).isEqualTo("task-b 10.0.0.100");
+        udp("client", "10.0.0.1", "task-b 10.0.0.100");
+        // A sender may omit the checksum of UDP.
+        machines.nft(
+                "client",
+                "table ip t { chain c { type filter hook output priority 0; udp dport 8080 @th,48,16 set 0; }; }");
+        udp("client", "10.0.0.1", "task-b 10.0.0.100");
+
+        machines.run(
+                "a",
+                "iptables -I DOCKER-USER -p tcp -m conntrack --ctorigdstport 8080 -j REJECT --reject-with tcp-reset");
+        assertRefused("client", "10.0.0.1");
+        machines.run("a", "iptables -F DOCKER-USER");
+
+        machines.run("b", trusted);
+        machines.run("b", closed);
+        assertThat(machines.isDropped("client", "10.0.0.1", 8080)).isTrue();
+        assertThat(machines.request("a", Subnet.text(backend.address()), 443)).startsWith("task-b ");
+    }
+
     private static Port bound(String protocol, String address, int target) {
         return new Port(protocol, 8080, target, InetAddress.ofLiteral(address));
     }
@@ -821,8 +890,7 @@ final class RoutingMeshTest {
         machines.run("a", "ip neighbour add 250.0.0.9 lladdr 02:5b:0a:00:00:09 dev skep-mesh nud permanent");
         assertThat(differences())
                 .contains(
-                        "\"oifname \"skep-mesh\" tcp flags syn tcp option maxseg size set rt mtu\" is missing from chain"
-                                + " forward (nftables, table ip skep_mesh)",
+                        "\"ct status dnat accept\" is missing from chain forward (nftables, table ip skep_mesh)",
                         "no return route for connections through node 10.0.0.2 (ip rule 5170)",
                         "250.0.0.102 is unreachable: no neighbor or FDB entry points to node 10.0.0.2",
                         "stale neighbor entry for 250.0.0.9");

@@ -8,6 +8,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.ByteSizes;
 import io.skep.common.JsonView;
+import io.skep.linux.SearchPath;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ final class DockerHostCheck {
         DockerHostCheck check = new DockerHostCheck(docker);
         check.findings.addAll(checkHost(docker, managedPlugins, dataRoot));
         check.checkData(dataRoot);
+        check.checkUserChain();
         return check.findings;
     }
 
@@ -102,6 +104,19 @@ final class DockerHostCheck {
                     FindingCode.ADOPTION_FLAGS_IGNORED,
                     "dockerd's flags are not taken over; put what you need of them into" + " /etc/skep/daemon.json: "
                             + flags));
+        }
+    }
+
+    /** Docker's routing mesh translates a port inside the task, and Skep's before the host's firewall. */
+    private void checkUserChain() throws IOException, InterruptedException {
+        if (SearchPath.find("iptables-save").isPresent()
+                && HostCommand.run("iptables-save")
+                        .lines()
+                        .anyMatch(line -> line.startsWith("-A DOCKER-USER ") && !line.endsWith("USER -j RETURN"))) {
+            findings.add(warning(
+                    FindingCode.ADOPTION_NETWORK_DIFFERS,
+                    "DOCKER-USER still applies, but sees a task's address and target port; a rule with --dport for a"
+                            + " published port needs -m conntrack --ctorigdstport instead"));
         }
     }
 

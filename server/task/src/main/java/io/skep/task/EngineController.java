@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
  * <p>Each operation has its own virtual thread. Calls that change the engine are never interrupted, so nothing is left
  * half done: a cancelled operation abandons a wait or an image pull, and otherwise ends when its current call returns.
  *
- * <p>A container is started at most once. Its exit ends the task, whichever operation follows; a user's {@code docker
- * restart} does not. While the task runs, {@link TaskObserver} keeps it reachable.
+ * <p>A container's exit ends the task, whichever operation follows; a user's {@code docker restart} does not, and nor
+ * does a {@link UserStop}. While the task runs, {@link TaskObserver} keeps it reachable.
  */
 final class EngineController implements TaskController {
     private static final Logger LOG = LoggerFactory.getLogger(EngineController.class);
@@ -55,6 +55,7 @@ final class EngineController implements TaskController {
     private final String taskId;
     private final TaskIsolator isolator;
     private final StorageWatch storage;
+    private final UserStop userStop;
     private volatile Task task;
     private volatile @Nullable Container container;
 
@@ -87,6 +88,7 @@ final class EngineController implements TaskController {
         this.storage = new StorageWatch(task);
         this.resumedReport = TaskObserver.reported(task);
         this.isolator = executor.networks().isolator(task);
+        this.userStop = new UserStop(task.getUserStopPolicy(), executor.trees(), this::startAgain);
     }
 
     /**
@@ -96,7 +98,7 @@ final class EngineController implements TaskController {
      */
     boolean abandon(long checkedNanos) {
         synchronized (this) {
-            if (launching || launchedNanos - checkedNanos >= 0) {
+            if (launching || launchedNanos - checkedNanos >= 0 || isStoppedByUser()) {
                 return false;
             }
             abandoned = true;
@@ -115,6 +117,11 @@ final class EngineController implements TaskController {
         return true;
     }
 
+    private boolean isStoppedByUser() {
+        Container known = container;
+        return known != null && userStop.awaitsStart(known, known.record().getState());
+    }
+
     private synchronized boolean isAbandoned() {
         return abandoned;
     }
@@ -127,7 +134,7 @@ final class EngineController implements TaskController {
             launching = true;
         }
         try {
-            found.start();
+            found.startForTask();
         } finally {
             synchronized (this) {
                 launching = false;
@@ -258,6 +265,7 @@ final class EngineController implements TaskController {
     public void update(Task changed) {
         executor.networks().update(changed);
         isolator.update(changed);
+        userStop.setPolicy(changed.getUserStopPolicy());
         boolean pinned = !changed.getVolumeClaimsList().equals(task.getVolumeClaimsList());
         task = changed;
         if (pinned && container != null) {
@@ -390,11 +398,29 @@ final class EngineController implements TaskController {
 
     private void startNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         Container found = require();
+        userStop.link(found);
+        prepareAndLaunch(found, cancellation, false);
+        awaitHealthy(found, cancellation);
+    }
+
+    private void startAgain(Container found) throws TaskFailure, IOException, InterruptedException {
+        prepareAndLaunch(found, new Cancellation(), true);
+        if (!isStarting(found.record().getState())) {
+            announce(found);
+        }
+    }
+
+    /** @param again after a {@link UserStop}, during which the host may have rebooted */
+    private void prepareAndLaunch(Container found, Cancellation cancellation, boolean again)
+            throws TaskFailure, IOException, InterruptedException {
         executor.networks().register(task);
         isolator.apply();
-        if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
+        if (again || found.record().getState().getStatus() == ContainerStatus.CREATED) {
             TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
-            requireMountSources(found.record().getHostConfig(), cancellation);
+            // A user who has stopped the container may have emptied its directories on purpose.
+            if (!again) {
+                requireMountSources(found.record().getHostConfig(), cancellation);
+            }
             executor.certificates().write(task);
             executor.sourceLeases().admit(task);
             executor.volumes().mark(task);
@@ -425,9 +451,14 @@ final class EngineController implements TaskController {
             }
             statusListener.run();
         }
-        awaitChange(found, cancellation, state -> !isRunning(state) || !isStarting(state) || lacksHealthCheck(state));
-        ContainerState started = found.record().getState();
+    }
+
+    private void awaitHealthy(Container found, Cancellation cancellation)
+            throws TaskFailure, IOException, InterruptedException {
+        ContainerState started = awaitChange(
+                found, cancellation, state -> !isRunning(state) || !isStarting(state) || lacksHealthCheck(state));
         failIfStoppedAtShutdown(started);
+        failIfRemovedByUser(found, started);
         // A moment in the running state would release dependents, and let a start-first update stop the old task.
         if (started.hasHealth() && !isRunning(started)) {
             failIfStoppedByUser(started);
@@ -515,6 +546,7 @@ final class EngineController implements TaskController {
 
     private void awaitNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         Container found = require();
+        userStop.link(found);
         executor.volumes().markRunning(task);
         // The previous daemon may have stopped before it applied a change.
         isolator.applyOrRetry();
@@ -524,9 +556,9 @@ final class EngineController implements TaskController {
         TaskObserver running =
                 task.hasOneOff() ? null : new TaskObserver(executor, task, found, storage, report(), statusListener);
         observer = running;
-        awaitChange(found, cancellation, state -> !isRunning(state) || isUnhealthy(state), running);
-        ContainerState state = found.record().getState();
+        ContainerState state = awaitChange(found, cancellation, each -> !isRunning(each) || isUnhealthy(each), running);
         failIfStoppedAtShutdown(state);
+        failIfRemovedByUser(found, state);
         if (isRunning(state)) {
             LOG.info("stopping unhealthy task: task.id={} service.id={}", taskId, task.getServiceId());
             throw stopUnhealthy(found, state);
@@ -535,6 +567,12 @@ final class EngineController implements TaskController {
             throw exited(state);
         }
         failIfStoppedByUser(state);
+    }
+
+    private void failIfRemovedByUser(Container found, ContainerState state) throws TaskFailure {
+        if (userStop.hasHappened(found, state)) {
+            throw TaskFailure.shutDown("its container was removed");
+        }
     }
 
     /** Otherwise the managers could take the task for a setup service that has done its work. */
@@ -548,15 +586,16 @@ final class EngineController implements TaskController {
     }
 
     /**
-     * Waits until a container's state meets the condition, or it is removed. Stops a companion that loses its provider.
+     * Waits until a container's state meets the condition, or it is removed, and returns that state. Stops a companion
+     * that loses its provider. Goes on waiting during a {@link UserStop} of the task's own container.
      */
-    private void awaitChange(
+    private ContainerState awaitChange(
             Container found, Cancellation cancellation, java.util.function.Predicate<ContainerState> condition)
             throws TaskFailure, InterruptedException {
-        awaitChange(found, cancellation, condition, null);
+        return awaitChange(found, cancellation, condition, null);
     }
 
-    private void awaitChange(
+    private ContainerState awaitChange(
             Container found,
             Cancellation cancellation,
             java.util.function.Predicate<ContainerState> condition,
@@ -566,18 +605,30 @@ final class EngineController implements TaskController {
         Container provider = TaskNetworkMode.provider(executor, task);
         List<String> watched = provider == null ? List.of(found.id()) : List.of(found.id(), provider.id());
         watched.forEach(id -> executor.watch(id, watcher));
+        boolean own = found.equals(container);
+        ContainerState state;
         try {
             while (true) {
-                ContainerState state = found.record().getState();
-                if (TaskNetworkMode.isLost(task, state, provider)
+                if (own && userStop.observe(found)) {
+                    statusListener.run();
+                }
+                state = found.record().getState();
+                boolean requested = own && userStop.isRequested(found, state);
+                // A health check often fails while its server shuts down.
+                boolean suspended =
+                        requested && (isRunning(state) ? isUnhealthy(state) : userStop.awaitsStart(found, state));
+                if (!requested
+                        && TaskNetworkMode.isLost(task, state, provider)
                         && !executor.containers().isShuttingDown()) {
                     stop(found, "", gracePeriod());
                     throw TaskNetworkMode.lost(task);
-                } else if (condition.test(state)) {
+                } else if (!suspended && condition.test(state)) {
                     break;
                 }
                 cancellation.check();
-                if (meanwhile == null && task.getJudged() && isStarting(state)) {
+                if (suspended) {
+                    cancellation.wake.acquire();
+                } else if (meanwhile == null && task.getJudged() && isStarting(state)) {
                     // The result of a single health check causes no event.
                     var _ = cancellation.wake.tryAcquire(1, TimeUnit.SECONDS);
                 } else if (meanwhile == null || isAbandoned()) {
@@ -590,10 +641,14 @@ final class EngineController implements TaskController {
         } finally {
             watched.forEach(id -> executor.unwatch(id, watcher));
         }
-        if (!isRunning(found.record().getState())) {
+        if (!isRunning(state)) {
+            if (own) {
+                userStop.end();
+            }
             storage.taskEnded();
             closeViews(found);
         }
+        return state;
     }
 
     private void closeViews(Container found) throws TaskFailure {
@@ -647,6 +702,9 @@ final class EngineController implements TaskController {
     }
 
     private void stop(Container found, String signal, Duration timeout) throws InterruptedException {
+        if (found.equals(container)) {
+            userStop.end();
+        }
         executor.networks().withdraw(task, found);
         try {
             executor.sourceLeases().beforeStop(found);
@@ -734,7 +792,12 @@ final class EngineController implements TaskController {
             return;
         }
         ContainerState state = found.record().getState();
+        boolean stopped = userStop.hasHappened(found, state);
+        if (stopped != status.getContainer().getStoppedByUser()) {
+            status.setTimestamp(Times.of(Instant.now()));
+        }
         status.setContainer(io.skep.wire.ContainerStatus.newBuilder()
+                .setStoppedByUser(stopped)
                 .setContainerId(found.id())
                 .setPid(state.getPid())
                 .setExitCode(state.getExitCode())

@@ -373,7 +373,9 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         return CompletableFuture.supplyAsync(
                 () -> containers().all().stream()
                         .map(Container::record)
-                        .filter(record -> EngineController.isRunning(record.getState()))
+                        // The task reports a client's stop in its status, and may go on after it.
+                        .filter(record -> EngineController.isRunning(record.getState())
+                                || record.getState().getStopRequested())
                         .map(record -> record.getConfig().getLabelsOrDefault(TaskContainer.LABEL_TASK, ""))
                         .filter(taskIds::contains)
                         .collect(Collectors.toSet()),

@@ -537,6 +537,15 @@ public enum SkepLabel {
             "`true`, `false`",
             "its tasks [start and exit as with Docker Compose](../guides/compose.md#how-tasks-start-and-exit); `skep"
                     + " stack deploy` sets it"),
+    COMPOSE_RESTART(
+            "io.skep.compose.restart",
+            List.of(SERVICE),
+            USER,
+            8,
+            OPERATOR,
+            "`no`, `always`, `unless-stopped`, `on-failure`",
+            "if it has data, a [stopped container](deployment-rules.md#stopped-containers) is not replaced; `skep"
+                    + " compose` sets it from `restart`"),
     COMPOSE_EXPOSE(
             "io.skep.compose.expose",
             List.of(SERVICE),

@@ -177,8 +177,9 @@ final class ProjectDeployment {
     private StackPlan buildAndPlan(StackModel stack, boolean prune, Diagnostics diagnostics)
             throws IOException, InterruptedException {
 
-        DeployOptions options =
-                new DeployOptions(prune, DeployOptions.Resolve.CHANGED, session::login, shipping()).keepingImages(pull);
+        DeployOptions options = new DeployOptions(prune, DeployOptions.Resolve.CHANGED, session::login, shipping())
+                .keepingImages(pull)
+                .withComposeStops();
         return new StackPlanner(session.api(), stack, options, diagnostics)
                 .plan(new ComposeBuilds(session, quietBuild, diagnostics).provide(stack, build, pull));
     }

@@ -150,7 +150,7 @@ public final class StackAdoption {
         return new StackPlanner(
                         api,
                         model,
-                        new DeployOptions(false, DeployOptions.Resolve.NEVER, site.logins()),
+                        new DeployOptions(false, DeployOptions.Resolve.NEVER, site.logins()).withComposeStops(),
                         new Diagnostics())
                 .plan(images);
     }

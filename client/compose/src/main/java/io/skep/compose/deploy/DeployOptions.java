@@ -7,15 +7,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param prune whether to remove services that are no longer in the files
  * @param pull null unless each image is kept until it is pulled or edited, which overrides {@code resolve}
+ * @param composeStops whether a container with data stays stopped after a user's stop, as under Docker Compose. A
+ *     service that has this keeps it in any case
  */
 public record DeployOptions(
         boolean prune,
         Resolve resolve,
         RegistryLogins logins,
         ShippingOptions shipping,
-        @Nullable PullPolicy pull) {
+        @Nullable PullPolicy pull,
+        boolean composeStops) {
     public DeployOptions(boolean prune, Resolve resolve, RegistryLogins logins, ShippingOptions shipping) {
-        this(prune, resolve, logins, shipping, null);
+        this(prune, resolve, logins, shipping, null, false);
     }
 
     public DeployOptions(boolean prune, Resolve resolve, RegistryLogins logins) {
@@ -24,7 +27,11 @@ public record DeployOptions(
 
     /** Returns options that choose images as {@code docker compose up} does. */
     public DeployOptions keepingImages(PullPolicy policy) {
-        return new DeployOptions(prune, resolve, logins, shipping, policy);
+        return new DeployOptions(prune, resolve, logins, shipping, policy, composeStops);
+    }
+
+    public DeployOptions withComposeStops() {
+        return new DeployOptions(prune, resolve, logins, shipping, pull, true);
     }
 
     /** When to ask the registry for the digest of a tag. */

@@ -144,6 +144,8 @@ public final class StackPlanner {
             data.put(object.kind().word() + " " + object.name(), dataPlanner.plan(object));
         }
         Map<String, Map<String, String>> nearLabels = new SocketPlanner(api, stack, deployed, diagnostics).plan();
+        boolean addsRestartLabel =
+                options.composeStops() && api.features().level() >= SkepLabel.COMPOSE_RESTART.level();
         List<Candidate> candidates = new ArrayList<>();
         for (StackModel.Service service : stack.services()) {
             DeployedService current = deployed.get(service.name());
@@ -153,7 +155,8 @@ public final class StackPlanner {
                     service,
                     now,
                     image != null ? image : image(service, now.at("Spec"), beforeBuilds),
-                    nearLabels.getOrDefault(service.name(), Map.of())));
+                    nearLabels.getOrDefault(service.name(), Map.of()),
+                    addsRestartLabel));
         }
         diagnostics.requireNoErrors();
 
@@ -220,7 +223,11 @@ public final class StackPlanner {
     }
 
     private Candidate candidate(
-            StackModel.Service service, JsonView deployed, ServiceImage image, Map<String, String> labels)
+            StackModel.Service service,
+            JsonView deployed,
+            ServiceImage image,
+            Map<String, String> labels,
+            boolean addsRestartLabel)
             throws IOException {
         JsonView wanted = new JsonView(service.spec());
         JsonView current = deployed.at("Spec");
@@ -237,6 +244,9 @@ public final class StackPlanner {
         }
         if (!hasComposeLabel(wanted) && (current.value() == null || hasComposeLabel(current))) {
             spec = SpecEdits.with(spec, "true", "Labels", SkepLabel.COMPOSE.key());
+        }
+        if (RestartLabel.isIn(current) || addsRestartLabel) {
+            spec = RestartLabel.addTo(spec, service);
         }
         spec = SpecEdits.with(spec, image.reference(), TASK, CONTAINER, "Image");
         spec = SpecEdits.with(spec, current.number(TASK, "ForceUpdate"), TASK, "ForceUpdate");
@@ -350,10 +360,11 @@ public final class StackPlanner {
         if (current.isJob() && !current.isScheduled() && fields.stream().allMatch(StackPlanner::isPassiveLabel)) {
             fields.clear();
         }
-        // Earlier releases did not set this label, and what they have deployed stays up to date.
+        // Earlier releases did not set these labels, and what they have deployed stays up to date.
         if (fields.stream()
-                .allMatch(field ->
-                        field.before().isEmpty() && field.path().equals("Labels." + SkepLabel.CONTAINER_NAME.key()))) {
+                .allMatch(field -> field.before().isEmpty()
+                        && Stream.of(SkepLabel.CONTAINER_NAME, SkepLabel.COMPOSE_RESTART)
+                                .anyMatch(label -> field.path().equals("Labels." + label.key())))) {
             fields.clear();
         }
         boolean replacesAll = false;

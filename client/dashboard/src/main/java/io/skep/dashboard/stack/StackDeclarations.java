@@ -38,6 +38,7 @@ final class StackDeclarations {
         labels.remove(StackModel.NAMESPACE);
         labels.remove(StackModel.IMAGE);
         labels.remove(SkepLabel.COMPOSE.key(), "true");
+        labels.remove(SkepLabel.COMPOSE_RESTART.key());
         labels.remove(SkepLabel.COMPOSE_EXPOSE.key(), "");
         labels.remove(SkepLabel.NEAR_CONSTRAINTS.key());
         MountLabels.ALL.forEach(labels::remove);

@@ -41,17 +41,14 @@ final class ServiceStateCommands {
         if (request.getAction() == ChangeServiceState.Action.DOWN) {
             OneOffCommands.removeDetached(transaction, service.getId());
         }
-        if (changed.equals(service)) {
-            return CommandResults.of(service);
-        }
         if (service.getStopped() && !changed.getStopped()) {
             ComposeProjectRule.check(transaction.state(), changed);
         }
         if (service.getDown() && !changed.getDown()) {
             ServiceCommands.checkClaims(transaction.state(), changed);
         }
-
-        return CommandResults.of(transaction.put(Kind.SERVICE, changed));
+        StoppedContainers.endTasks(transaction, service);
+        return CommandResults.of(changed.equals(service) ? service : transaction.put(Kind.SERVICE, changed));
     }
 
     private static Service stopped(ClusterState state, Service service, boolean down, Instant now) {

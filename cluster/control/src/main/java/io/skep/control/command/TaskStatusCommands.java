@@ -117,6 +117,7 @@ final class TaskStatusCommands {
                                     .setAppliedAt(
                                             keepsRunning ? task.getStatus().getAppliedAt() : appliedAt))
                             .build());
+            StoppedContainers.onReport(transaction, task, status);
         }
     }
 

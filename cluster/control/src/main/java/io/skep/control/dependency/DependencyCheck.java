@@ -138,6 +138,7 @@ public final class DependencyCheck {
                         .anyMatch(task -> TaskStates.isDesired(task)
                                 && (!TaskStates.isJob(service) || JobRuns.isCurrent(service, task))
                                 && hasReached(task, condition)
+                                && !TaskStates.isStoppedByUser(task)
                                 && isStatusCurrent.test(task));
     }
 

@@ -226,6 +226,18 @@ public final class ClusterStatus {
             } else {
                 unhealthy.add(Map.entry(service, health));
             }
+            if (service.getStopped()
+                    && state.tasksOfService(service.getId()).stream().anyMatch(TaskStates::isStoppedByUser)) {
+                Finding stop = TaskExplainer.stoppedByUser(service, FindingCode.SERVICE_STOPPED);
+                findings.add(new Finding(
+                                stop.code(),
+                                Severity.NOTICE,
+                                FindingSubjects.of(service),
+                                stop.message(),
+                                List.of(),
+                                stop.hints())
+                        .silent());
+            }
             Finding apart = NearFindings.apart(visible, service);
             if (apart != null) {
                 findings.add(new Finding(

@@ -25,7 +25,6 @@ import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
-import io.skep.wire.TaskState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,8 +107,7 @@ public final class ProxyStatus {
     /** Counts the running tasks that the proxy can reach. */
     public long runningTasks(ProxyRoute route) {
         return state.tasksOfService(route.getServiceId()).stream()
-                .filter(task -> task.getStatus().getState() == TaskState.RUNNING
-                        && TaskStates.isDesired(task)
+                .filter(task -> TaskStates.isServing(task)
                         && (route.getDirect() || task.getSpec().getProxyPort() != 0))
                 .count();
     }

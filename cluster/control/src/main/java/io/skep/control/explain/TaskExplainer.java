@@ -98,9 +98,7 @@ final class TaskExplainer {
 
     /** Returns whether the task is desired and reported as running, on a node that is not down. */
     boolean isRunning(Task task) {
-        return task.getStatus().getState() == TaskState.RUNNING
-                && TaskStates.isDesired(task)
-                && !TaskStates.isStopped(state, task);
+        return TaskStates.isServing(task) && !TaskStates.isStopped(state, task);
     }
 
     /** Returns why clients cannot reach a running task of a service, or null. */
@@ -143,6 +141,9 @@ final class TaskExplainer {
         if (TaskStates.isTerminal(task)) {
             return explainTerminated(service, task);
         }
+        if (TaskStates.isStoppedByUser(task)) {
+            return stoppedByUser(service, FindingCode.TASK_STOPPED);
+        }
         TaskOutage outage = outage(service, task);
         if (outage != null) {
             return outage.diagnosis(nodeOf(task));
@@ -175,6 +176,15 @@ final class TaskExplainer {
         }
         TaskWait wait = TaskWaits.of(task.getStatus());
         return wait.isEmpty() ? Finding.of(progressCode(task), doing) : Finding.waiting(wait.reason(), doing);
+    }
+
+    static Finding stoppedByUser(Service service, FindingCode code) {
+        return Finding.of(
+                code,
+                "its container was stopped or killed through the Docker API, and stays stopped until it is started",
+                new Hint(
+                        "if no script is working on its data, start it",
+                        "skep start " + ShellWords.quote(DisplayFormat.serviceName(service))));
     }
 
     private static FindingCode progressCode(Task task) {

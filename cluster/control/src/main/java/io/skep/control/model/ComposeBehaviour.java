@@ -35,11 +35,16 @@ public final class ComposeBehaviour {
 
     private ComposeBehaviour() {}
 
-    /** Rejects an invalid label. */
+    /** Rejects invalid labels. */
     public static void check(ServiceSpec spec) {
         String value = spec.getAnnotations().getLabelsOrDefault(SkepLabel.COMPOSE.key(), "true");
         if (!value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
             throw InvalidLabel.of(SkepLabel.COMPOSE.key(), value, "expected true or false");
+        }
+        String restart = spec.getAnnotations().getLabelsOrDefault(SkepLabel.COMPOSE_RESTART.key(), "no");
+        if (!restart.matches("(?i)no|always|unless-stopped|on-failure")) {
+            throw InvalidLabel.of(
+                    SkepLabel.COMPOSE_RESTART.key(), restart, "expected no, always, unless-stopped or on-failure");
         }
     }
 

@@ -11,6 +11,7 @@ import io.skep.wire.RestartPolicy;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
+import io.skep.wire.TaskStatus;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +85,16 @@ public final class TaskStates {
 
     /** Returns whether a task runs and is not being shut down. */
     public static boolean isServing(Task task) {
-        return isDesired(task) && task.getStatus().getState() == TaskState.RUNNING;
+        return isDesired(task) && task.getStatus().getState() == TaskState.RUNNING && !isStoppedByUser(task);
+    }
+
+    /** Returns whether a task goes on without a process, until a user starts the container that they have stopped. */
+    public static boolean isStoppedByUser(Task task) {
+        return isStoppedByUser(task.getStatus());
+    }
+
+    public static boolean isStoppedByUser(TaskStatus status) {
+        return status.getContainer().getStoppedByUser() && status.getStateValue() <= TaskState.RUNNING_VALUE;
     }
 
     /** Returns whether the restart policy gives a task a replacement when it has to leave its node. */

@@ -9,6 +9,7 @@ import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
+import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -207,18 +208,32 @@ abstract class Orchestrator implements Loop {
             }
             if (service.getDown()) {
                 TaskStates.raiseDesiredState(transaction, task, TaskState.REMOVE);
-            } else if (!TaskStates.isJob(service) || task.getStatus().getState() != TaskState.COMPLETE) {
+            } else if (TaskStates.isJob(service)
+                    ? task.getStatus().getState() != TaskState.COMPLETE
+                    : !awaitsUser(transaction.state(), task)) {
                 TaskStates.raiseDesiredState(transaction, task, TaskState.SHUTDOWN);
             }
         }
         return true;
     }
 
+    /** A container that a user has stopped can start again on its node, also after that has been down. */
+    private static boolean awaitsUser(ClusterState state, Task task) {
+        Node node = state.nodes().get(task.getNodeId());
+        return TaskStates.isStoppedByUser(task)
+                && node != null
+                && node.getSpec().getAvailability() != Availability.DRAIN;
+    }
+
     private void restart(Transaction transaction, Instant now, String taskId) {
         ClusterState state = transaction.state();
         Task task = state.tasks().get(taskId);
         Service service = task == null ? null : state.services().get(task.getServiceId());
-        if (task == null || service == null || !handles(service) || service.getStopped() || !mustRestart(state, task)) {
+        if (task == null || service == null || !handles(service) || !mustRestart(state, task)) {
+            return;
+        }
+        if (service.getStopped()) {
+            servicesToReconcile.add(service.getId());
             return;
         }
         // A replacement that fails early still waits for its restart delay, or a failing image pull would be retried in

@@ -12,6 +12,7 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.model.TaskStates;
 import io.skep.control.rotation.DataVersion;
 import io.skep.control.rotation.SpecVersions;
 import io.skep.control.volume.AutomaticUpdates;
@@ -194,6 +195,18 @@ final class UpdatePlan {
         return StackUpdates.services(before, update.getStack()).stream()
                 .filter(service -> protectsData() && JobRuns.inProgress(service.getSchedule()) != null)
                 .map(service -> "the current run of job " + DisplayFormat.serviceName(service))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns a stopped container whose data a script may be replacing, which a restore would undo; or null. */
+    @Nullable
+    String awaitedContainer() {
+        return StackUpdates.services(before, update.getStack()).stream()
+                .filter(service -> protectsData()
+                        && update.getRequest().getAutomatic()
+                        && before.tasksOfService(service.getId()).stream().anyMatch(TaskStates::isStoppedByUser))
+                .map(service -> "the stopped container of service " + DisplayFormat.serviceName(service) + " to start")
                 .findFirst()
                 .orElse(null);
     }

@@ -151,6 +151,9 @@ final class UpdateStep {
         String renamed = ImageVolumeKeeper.awaited(state, services, plan.anonymousVolumes(), now);
         String awaited = renamed == null ? plan.awaited() : renamed;
         next.clearAwaitsJobs();
+        if (awaited == null && !exceeds(WAIT_MAX)) {
+            awaited = plan.awaitedContainer();
+        }
         if (awaited == null) {
             awaited = plan.awaitedJob();
             next.setAwaitsJobs(awaited != null);

@@ -52,6 +52,7 @@ class LabelRulesTest {
             cluster.probe | network | x | 0 |
             cluster.probe | service | x | 0 |
             compose | service | true | 0 |
+            compose.restart | service | unless-stopped | 8 |
             depends-on | service | db | 4 | it depends on service db
             deploy.unfinished | config | true | 0 |
             devices | service | /dev/dri | 4 | --allow host-device:/dev/dri

@@ -209,6 +209,36 @@ final class StackUpdateTest {
     }
 
     @Test
+    void anAutomaticUpdateWaitsWhileAUserHasStoppedAContainer() {
+        reportStoppedByUser(true);
+        Command.Builder automatic = start(web("app:2"));
+        automatic.getChangeStackUpdateBuilder().getStartBuilder().setAutomatic(true);
+        run(automatic);
+        pass(60);
+        assertThat(update().getPhase()).isEqualTo(Phase.WAITING);
+        assertThat(update().getAwaited()).contains("stopped container of service shop_db");
+
+        reportStoppedByUser(false);
+        reach(Phase.SUCCEEDED);
+        assertThat(running()).contains("shop_db app:1", "shop_web app:2");
+    }
+
+    private void reportStoppedByUser(boolean stopped) {
+        Task task = cluster.tasksOf(service("db").getId()).getFirst();
+        Command.Builder report = Command.newBuilder();
+        report.getReportTaskStatusBuilder()
+                .addNodesBuilder()
+                .setNodeId(task.getNodeId())
+                .addUpdatesBuilder()
+                .setTaskId(task.getId())
+                .setStatus(task.getStatus())
+                .getStatusBuilder()
+                .getContainerBuilder()
+                .setStoppedByUser(stopped);
+        run(report);
+    }
+
+    @Test
     void aRollingUpdateKeepsServingAndRunsItsMigrationFirst() {
         cluster.invariant = _ -> assertThat(running()).contains("shop_db app:1", "shop_web app:1");
         List<Task> before = cluster.tasks(TaskStates::isServing);

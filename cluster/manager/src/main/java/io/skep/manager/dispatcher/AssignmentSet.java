@@ -6,6 +6,7 @@ import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.JudgedTasks;
 import io.skep.control.volume.AnonymousVolumes;
+import io.skep.control.volume.UserStopPolicies;
 import io.skep.store.ClusterState;
 import io.skep.wire.Assignment;
 import io.skep.wire.AssignmentChange;
@@ -66,7 +67,8 @@ public final class AssignmentSet {
             if (task == null || !task.getNodeId().equals(nodeId)) {
                 remove(taskId, changes);
             } else if (task.getStatus().getState().getNumber() >= TaskState.ASSIGNED_VALUE) {
-                update(state, ExpectedPaths.applyTo(state, isolation.applyTo(judged.applyTo(task))), changes);
+                Task derived = ExpectedPaths.applyTo(state, isolation.applyTo(judged.applyTo(task)));
+                update(state, UserStopPolicies.applyTo(state, derived), changes);
             }
         }
         return List.copyOf(changes.values());
@@ -206,6 +208,7 @@ public final class AssignmentSet {
                 && one.getHeld() == other.getHeld()
                 && one.getJudged() == other.getJudged()
                 && one.getServesEarly() == other.getServesEarly()
+                && one.getUserStopPolicyValue() == other.getUserStopPolicyValue()
                 && one.hasHandover() == other.hasHandover()
                 && one.getHandover().equals(other.getHandover())
                 && one.hasOneOff() == other.hasOneOff()

@@ -69,7 +69,7 @@ class AssignmentSetTest {
                             case STRING -> "x";
                             case LONG -> 1L;
                             case BOOLEAN -> true;
-                            case ENUM -> field.getEnumType().findValueByNumber(TaskState.RUNNING_VALUE);
+                            case ENUM -> field.getEnumType().getValues().getLast();
                             default -> throw new AssertionError("a field of another type: " + field);
                         });
             }

@@ -87,6 +87,7 @@ public final class Container implements CommitSource {
     private final RestartManager restarts;
     private final AttachedClients clients;
     private final PendingCleanups pendingCleanups = new PendingCleanups();
+    private final TaskLink taskLink = new TaskLink();
     private final ReentrantLock lock = new ReentrantLock();
 
     /**
@@ -150,6 +151,10 @@ public final class Container implements CommitSource {
     /** Sets environment variables for later runs that are neither persisted nor shown. */
     public void setSecretVariables(SecretVariables variables) {
         launcher.setSecretVariables(variables);
+    }
+
+    public TaskLink taskLink() {
+        return taskLink;
     }
 
     private ContainerStatus status() {
@@ -265,6 +270,19 @@ public final class Container implements CommitSource {
 
     /** Starts the container at a user's request. With AutoRemove, it is removed if the start fails. */
     public void start() {
+        boolean stopped =
+                status() == ContainerStatus.EXITED && record.getState().getStopRequested();
+        if (!stopped || !taskLink.startAgain(!firstExit.isDone())) {
+            start(false);
+        }
+    }
+
+    /** Starts a task's container, also if it has run before. Only its task calls this. */
+    public void startForTask() {
+        start(true);
+    }
+
+    private void start(boolean forTask) {
         EngineException failure = null;
         lock.lock();
         try {
@@ -275,7 +293,9 @@ public final class Container implements CommitSource {
                     throw EngineException.conflict("container is marked for removal and cannot be started");
                 default -> {
                     rejectIfShuttingDown();
-                    EndedTasks.rejectStart(record);
+                    if (!forTask) {
+                        EndedTasks.rejectStart(record);
+                    }
                     restarts.cancel();
                     restarts.resetDelay();
                     record = record.toBuilder()
@@ -353,6 +373,7 @@ public final class Container implements CommitSource {
                             .setError("")
                             .setOomKilled(false)
                             .clearEndKnown()
+                            .clearStopRequested()
                             .setStartedAt(Times.of(now)));
             run = newRun;
             watchExit(newRun);
@@ -540,6 +561,28 @@ public final class Container implements CommitSource {
     }
 
     // ---- stop, signals, pause and updates
+
+    /** Records that a client is about to signal a task's container, if that is the signal to stop it, or SIGKILL. */
+    public void recordKillRequest(String signal) {
+        int number = SignalNames.number(signal, SignalNames.KILL);
+        if (number == SignalNames.KILL
+                || number == SignalNames.number(record.getConfig().getStopSignal(), SignalNames.TERM)) {
+            recordStopRequest(signal);
+        }
+    }
+
+    /** Records that a client is about to stop a task's container. Rejects an invalid signal, as the stop would. */
+    public void recordStopRequest(String signal) {
+        var _ = SignalNames.number(signal, SignalNames.TERM);
+        lock.lock();
+        try {
+            if (isRunningOrRestarting() && EndedTasks.isTask(record)) {
+                updateState(state -> state.setStopRequested(true));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
 
     /** Stops the container. An empty signal and a null timeout default to the container's configuration. */
     public void stop(String signal, @Nullable Duration timeout) throws InterruptedException {

@@ -191,7 +191,10 @@ public final class ContainerEndpoints {
     }
 
     private Reply stop(Call call) throws InterruptedException {
-        container(call).stop(signal(call), timeout(call));
+        Container container = container(call);
+        Duration timeout = timeout(call);
+        container.recordStopRequest(signal(call));
+        container.stop(signal(call), timeout);
         return Reply.empty(204);
     }
 
@@ -211,6 +214,7 @@ public final class ContainerEndpoints {
     private Reply kill(Call call) throws InterruptedException {
         Container container = container(call);
         try {
+            container.recordKillRequest(call.query("signal"));
             container.kill(call.query("signal"));
         } catch (EngineException e) {
             throw e.kind() == EngineException.Kind.CONFLICT && e.text().endsWith(NOT_RUNNING)
@@ -288,7 +292,11 @@ public final class ContainerEndpoints {
         if (call.flag("link")) {
             engineProvider.containers().removeLink(call.path("id"));
         } else {
-            engineProvider.containers().remove(container(call), call.flag("force"), call.flag("v"));
+            Container container = container(call);
+            if (call.flag("force")) {
+                container.recordStopRequest("");
+            }
+            engineProvider.containers().remove(container, call.flag("force"), call.flag("v"));
         }
         return Reply.empty(204);
     }

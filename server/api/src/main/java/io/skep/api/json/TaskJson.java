@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.TaskEndReason;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.common.ApiVersion;
+import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.wire.ContainerStatus;
 import io.skep.wire.Task;
@@ -47,10 +48,12 @@ public final class TaskJson {
 
     private static void status(JsonOut out, TaskStatus status) {
         out.time("Timestamp", status.getTimestamp());
-        out.text("State", EnumNames.lower(status.getState()));
-        out.textOrOmit("Message", status.getMessage());
-        out.textOrOmit("Err", status.getErr());
-        TaskWait wait = TaskWaits.of(status);
+        // Docker's states have none for a task that goes on without a process.
+        boolean stopped = TaskStates.isStoppedByUser(status);
+        out.text("State", EnumNames.lower(stopped ? TaskState.SHUTDOWN : status.getState()));
+        out.textOrOmit("Message", stopped ? "its container was stopped" : status.getMessage());
+        out.textOrOmit("Err", stopped ? "" : status.getErr());
+        TaskWait wait = stopped ? TaskWait.NONE : TaskWaits.of(status);
         if (!wait.isEmpty()) {
             out.text("WaitingReason", JsonEnums.name(wait.reason()));
         }

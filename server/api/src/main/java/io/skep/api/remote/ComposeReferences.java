@@ -4,6 +4,7 @@ import io.skep.api.backend.ObjectLookup;
 import io.skep.api.engine.ContainerList;
 import io.skep.api.http.ApiException;
 import io.skep.common.ComposeNames;
+import io.skep.control.volume.UserStopPolicies;
 import io.skep.engine.Engine;
 import io.skep.store.ClusterState;
 import io.skep.wire.TaskState;
@@ -16,39 +17,49 @@ import org.jspecify.annotations.Nullable;
 
 /** Resolves the names that Docker Compose gave to containers, so that scripts with {@code docker exec} keep working. */
 final class ComposeReferences {
-    /** No route that stops a container: its task would be replaced at once, while a script copies its data. */
     private static final Set<String> OPERATIONS = Set.of("json", "exec", "logs", "archive", "top", "stats", "restart");
+
+    /** Only for a task that stays stopped. Any other would be replaced at once, while a script copies its data. */
+    private static final Set<String> STOP_OPERATIONS = Set.of("stop", "kill", "wait", "start");
 
     private static final Pattern ID = Pattern.compile("[0-9a-f]{12,64}");
 
     private ComposeReferences() {}
 
     static boolean applyTo(String route) {
-        return OPERATIONS.contains(route.substring(route.lastIndexOf('/') + 1));
+        return OPERATIONS.contains(operation(route)) || STOP_OPERATIONS.contains(operation(route));
+    }
+
+    private static String operation(String route) {
+        return route.substring(route.lastIndexOf('/') + 1);
     }
 
     /**
-     * Returns the name of the running task that a name stands for, or null. This node's tasks come first, as two hosts
-     * may have used one name.
+     * Returns the name of the running or stopped task that a name stands for, or null. This node's tasks come first, as
+     * two hosts may have used one name.
      */
-    static @Nullable String taskName(@Nullable Engine engine, ClusterState state, String name) {
+    static @Nullable String taskName(@Nullable Engine engine, ClusterState state, String route, String name) {
         if (ID.matcher(name).matches()
                 || (engine != null
                         && engine.containers().find(record -> record.getName().equals(name)) != null)) {
             return null;
         }
+        boolean any = OPERATIONS.contains(operation(route));
         Stream<Map.Entry<String, Map<String, String>>> local = Stream.ofNullable(engine)
                 .flatMap(each -> each.containers().listed().stream())
+                .filter(container ->
+                        container.taskLink().outlastsStop() || (any && ContainerList.isUp(container.record())))
                 .map(container -> container.record())
-                .filter(record ->
-                        ContainerList.isUp(record) && record.getConfig().containsLabels("com.docker.swarm.task.id"))
+                .filter(record -> record.getConfig().containsLabels("com.docker.swarm.task.id"))
                 .map(record -> Map.entry(record.getName(), record.getConfig().getLabelsMap()));
         String found = match(local, name);
         return found != null
                 ? found
                 : match(
                         state.tasks().values().stream()
-                                .filter(task -> task.getStatus().getState() == TaskState.RUNNING && !task.hasOneOff())
+                                .filter(task ->
+                                        (any && task.getStatus().getState() == TaskState.RUNNING && !task.hasOneOff())
+                                                || UserStopPolicies.outlastsStop(state, task))
                                 .map(task -> Map.entry(
                                         ObjectLookup.taskName(state, task),
                                         task.getServiceAnnotations().getLabelsMap())),

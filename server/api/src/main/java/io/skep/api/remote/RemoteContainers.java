@@ -66,7 +66,10 @@ public final class RemoteContainers implements Router.Interceptor {
         // Before the IDs, because a name such as db may be the start of one.
         String task = ofContainer && ComposeReferences.applyTo(request.route())
                 ? ComposeReferences.taskName(
-                        engine.engineOrNull(), cluster == null ? ClusterState.empty() : cluster.localState(), reference)
+                        engine.engineOrNull(),
+                        cluster == null ? ClusterState.empty() : cluster.localState(),
+                        request.route(),
+                        reference)
                 : null;
         if (task != null && isLocal(task)) {
             return request.endpoint().handle(call.withPath("id", task));

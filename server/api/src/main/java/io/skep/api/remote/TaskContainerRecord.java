@@ -2,6 +2,7 @@ package io.skep.api.remote;
 
 import io.skep.api.backend.ObjectLookup;
 import io.skep.common.EngineException;
+import io.skep.control.model.TaskStates;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerState;
@@ -64,7 +65,9 @@ final class TaskContainerRecord {
     private static ContainerState state(Task task) {
         ContainerState.Builder state = ContainerState.newBuilder()
                 .setPid(task.getStatus().getContainer().getPid());
-        TaskState known = task.getStatus().getState();
+        TaskState known = TaskStates.isStoppedByUser(task)
+                ? TaskState.SHUTDOWN
+                : task.getStatus().getState();
         if (known == TaskState.RUNNING) {
             return state.setStatus(ContainerStatus.RUNNING)
                     .setStartedAt(task.getStatus().getTimestamp())

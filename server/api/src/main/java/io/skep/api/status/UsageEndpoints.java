@@ -169,8 +169,9 @@ public final class UsageEndpoints {
 
     private static UsageReport.Service describeService(ClusterState visible, Service service, List<TaskUsage> tasks) {
         long running = visible.tasksOfService(service.getId()).stream()
-                .filter(task ->
-                        task.getStatus().getState() == TaskState.RUNNING && !TaskStates.isStopped(visible, task))
+                .filter(task -> task.getStatus().getState() == TaskState.RUNNING
+                        && !TaskStates.isStopped(visible, task)
+                        && !TaskStates.isStoppedByUser(task))
                 .count();
         return new UsageReport.Service(
                 service.getId(),

@@ -18,6 +18,7 @@ import io.skep.common.label.LabelTarget;
 import io.skep.control.command.LabelSpelling;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.ObjectLabels;
+import io.skep.control.model.TaskStates;
 import io.skep.engine.Engine;
 import io.skep.engine.record.ConnectNetwork;
 import io.skep.engine.record.CreateNetwork;
@@ -238,7 +239,9 @@ public final class NetworkEndpoints {
             Map<Task, String> tasks = new LinkedHashMap<>();
             for (Task task : state.tasksOfService(service.getId())) {
                 String address = addressOn(task, network);
-                if (address != null && task.getStatus().getState() == TaskState.RUNNING) {
+                if (address != null
+                        && task.getStatus().getState() == TaskState.RUNNING
+                        && !TaskStates.isStoppedByUser(task)) {
                     tasks.put(task, address);
                 }
             }

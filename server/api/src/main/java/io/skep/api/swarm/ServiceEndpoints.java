@@ -25,6 +25,7 @@ import io.skep.control.exposure.ExposureWarnings;
 import io.skep.control.image.WatchedService;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.HostOptionResolver;
+import io.skep.control.model.TaskStates;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.volume.KeptImageVolumes;
 import io.skep.control.volume.VolumeWarnings;
@@ -141,7 +142,9 @@ public final class ServiceEndpoints {
                             != service.getJobStatus().getJobIteration().getIndex()) {
                 continue;
             }
-            if (task.getStatus().getState() == TaskState.RUNNING && !isLost(state, task)) {
+            if (task.getStatus().getState() == TaskState.RUNNING
+                    && !isLost(state, task)
+                    && !TaskStates.isStoppedByUser(task)) {
                 running++;
             }
             if (job && task.getStatus().getState() == TaskState.COMPLETE) {

@@ -11,6 +11,7 @@ import io.skep.apitypes.status.NetworkCheckReport.DifferenceCode;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
+import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.network.kernel.NetworkDiff.Difference;
 import io.skep.network.overlay.AllocatedAddress;
@@ -138,7 +139,7 @@ public final class NetworkCheckEndpoints {
         List<AllocatedAddress> given = new ArrayList<>();
         for (Task task : state.tasks().values()) {
             Node node = state.nodes().get(task.getNodeId());
-            boolean runs = task.getStatus().getState() == TaskState.RUNNING
+            boolean runs = TaskStates.isServing(task)
                     && task.getDesiredState() == TaskState.RUNNING
                     && node != null
                     && node.getStatus().getState() == NodeStatus.State.READY;

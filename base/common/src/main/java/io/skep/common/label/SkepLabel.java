@@ -677,7 +677,7 @@ public enum SkepLabel {
             USER,
             6,
             OPERATOR,
-            "`sticky`, `strip-path`, `hsts`, `http`, separated by commas",
+            "`sticky`, `strip-path`, `hsts`, `http`, `pass-identity`, separated by commas",
             "the [options](../guides/https.md#route-options) of the route"),
     PROXY_LOGIN(
             "io.skep.proxy.login",

@@ -629,7 +629,8 @@ class ComposeDeployTest {
         assertThat(skep("volume", "inspect", old).expect()).contains("ExpiresAt");
         assertThat(skep("image", "prune", "--force", "--node", "").expectFailure())
                 .contains("--node is empty");
-        assertThat(skep("cluster", "leave", "--dry-run", "").expectFailure()).contains("HOST is empty");
+        Shell.Result leave = SkepCli.runProcess(LabSwarm.SOON, Map.of(), List.of("cluster", "leave", "--dry-run", ""));
+        assertThat(leave.expectFailure()).contains("HOST is empty");
 
         stack("deploy", file, "--service", "db").expect();
         assertThat(manager.docker("exec", "unnamed_db.1", "cat", "/data/rows").expect())

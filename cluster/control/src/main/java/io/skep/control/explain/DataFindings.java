@@ -14,6 +14,7 @@ import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.PeriodicCopies;
+import io.skep.control.volume.SetAsideRecords;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataRecord;
@@ -198,6 +199,10 @@ public final class DataFindings {
         if (volume != null) {
             // The record of a backed-up bind is reported by its path.
             if (volume.hasHold() || state.dataRecords().get(volume.getHostPath()) != null) {
+                return;
+            }
+            // It expires by itself, and may be the only copy of what a script has removed by mistake.
+            if (SetAsideRecords.expiry(volume) != null) {
                 return;
             }
             if (volume.getData() != VolumeRecord.Data.NEW || volume.getStaleCopiesCount() > 0) {

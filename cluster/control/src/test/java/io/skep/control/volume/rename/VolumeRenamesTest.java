@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.explain.DataFindings;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
@@ -165,6 +166,9 @@ final class VolumeRenamesTest {
         assertThat(volume("old").getRenamedTo()).isEmpty();
         assertThat(volume("old").getNodeId()).isEmpty();
         assertThat(volume("aside").getStack()).isEqualTo("shop");
+        assertThat(DataFindings.of(cluster.state(), cluster.state()))
+                .as("no hint advises deleting it")
+                .isEmpty();
 
         cluster.advance(Duration.ofDays(7).minusMinutes(1));
         assertThat(operations()).isEmpty();

@@ -47,15 +47,23 @@ class UpgradeTest {
     @Test
     void fromTheLastRelease() throws Exception {
         EarlierRelease release = EarlierRelease.V0_5_0;
-        upgradeUnderTraffic(
-                release,
-                () -> assertThat(release.skep(lab.host(3), "stack", "history", "app")
-                                .expect())
-                        .contains("succeeded"));
+        String[] usesLevelEight =
+                "service create -d --no-resolve-image --replicas=0 --label=io.skep.compose.restart=always bb:1"
+                        .split(" ");
+        upgradeUnderTraffic(release, () -> {
+            assertThat(release.skep(lab.host(3), "stack", "history", "app").expect())
+                    .contains("succeeded");
+            assertThat(lab.host(1).docker(usesLevelEight).expectFailure())
+                    .contains(
+                            "needs feature level 8 on all managers", lab.host(3).name());
+        });
         awaitCurrentLevel(lab.host(1));
         assertThat(levelInUse(lab.host(1))).as("a downgrade is still possible").isEqualTo("7\n");
         assertThat(get(lab.host(1), "/skep/data")).contains("notes_app", "wiki_app");
         assertThat(get(lab.host(3), "/skep/stacks/app/source")).contains("compose.yaml");
+
+        lab.host(1).docker(usesLevelEight).expect();
+        Await.untilEquals("the level in use is stored", LabSwarm.SOON, "8\n", () -> levelInUse(lab.host(1)));
     }
 
     @Test

@@ -28,6 +28,9 @@ class SimulationTest {
     /** Several of each kind of run; the kind follows from the seed modulo 8. */
     private static final int SEEDS = 48;
 
+    /** Two of each kind, for {@code bin/test}. */
+    private static final int FIRST_SEEDS = 16;
+
     static Stream<Path> plans() throws IOException, URISyntaxException {
         Path directory = Path.of(Objects.requireNonNull(SimulationTest.class.getResource("/plans"))
                 .toURI());
@@ -69,7 +72,18 @@ class SimulationTest {
     }
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, SEEDS);
+        return LongStream.rangeClosed(1, FIRST_SEEDS);
+    }
+
+    static LongStream furtherSeeds() {
+        return LongStream.rangeClosed(FIRST_SEEDS + 1, SEEDS);
+    }
+
+    @ParameterizedTest
+    @MethodSource("furtherSeeds")
+    @Tag("full")
+    void furtherSeedPasses(long seed) {
+        seedPasses(seed);
     }
 
     @ParameterizedTest

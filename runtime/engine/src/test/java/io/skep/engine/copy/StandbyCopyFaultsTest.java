@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Interrupts passes. The standby must have either its last copy or the new one, and the next pass must succeed. */
 @Tag("privileged")
+@Tag("full")
 final class StandbyCopyFaultsTest {
     /** Has every kind of change, and can be repeated. */
     private static final String CHANGES = """

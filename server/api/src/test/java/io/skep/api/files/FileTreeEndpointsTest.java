@@ -285,10 +285,11 @@ class FileTreeEndpointsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            WORKER | 0.2.0 | 4 | {"Level":7}
+            WORKER | 0.2.0 | 4 | {"Level":8}
             MANAGER | 0.2.0 | 4 | {"Level":4}
             MANAGER | 0.4.0 | 6 | {"Level":6}
             MANAGER | 0.5.0 | 7 | {"Level":7}
+            MANAGER | 0.6.0 | 8 | {"Level":8}
             """)
     void featuresAreThoseOfTheOldestManager(NodeRole role, String version, int level, String expected) {
         Node.Builder other = Node.newBuilder().setId("other");

@@ -135,8 +135,8 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "an old copy expires while the volume's owner is down",
                     "volume records",
                     "control/StaleCopyReaper",
-                    "&& isReady(transaction.state().nodes().get(volume.getNodeId()))",
-                    ""),
+                    "|| isReady(transaction.state().nodes().get(volume.getNodeId()))",
+                    "|| true"),
             new PlantedBug(
                     "the node policy removes the owner of a volume",
                     "volume records",

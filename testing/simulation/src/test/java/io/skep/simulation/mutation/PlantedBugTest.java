@@ -15,7 +15,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the simulation finds planted bugs; {@code bin/simulate --planted} tries all of them. */
 @Tag("slow")
-@Tag("full")
 class PlantedBugTest {
     private final PlantedBugRunner planting = new PlantedBugRunner(
             Path.of("../.."),
@@ -24,6 +23,14 @@ class PlantedBugTest {
 
     /** Fails when a change to the product code invalidates a planted bug. */
     @Test
+    void eachPlantedBugMatchesItsSource() throws IOException {
+        for (PlantedBug bug : PlantedBug.ALL) {
+            assertThat(bug.planted(Path.of("../.."))).contains(bug.wrong());
+        }
+    }
+
+    @Test
+    @Tag("full")
     void allPlantedBugsCompile(@TempDir Path directory) throws IOException {
         List<PlantedBug> left = new ArrayList<>(PlantedBug.ALL);
         for (int round = 0; !left.isEmpty(); round++) {
@@ -39,6 +46,7 @@ class PlantedBugTest {
     }
 
     @Test
+    @Tag("full")
     void aGeneratedMutantIsKilled() throws IOException, InterruptedException {
         List<String> lines = new ArrayList<>();
         String only = "control/ControlLoop:\\d+ without the call of recordResult$";
@@ -50,6 +58,7 @@ class PlantedBugTest {
     }
 
     @ParameterizedTest
+    @Tag("full")
     @ValueSource(
             strings = {
                 "request outcomes are not recorded",

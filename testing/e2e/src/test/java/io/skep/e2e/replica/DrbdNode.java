@@ -21,8 +21,9 @@ public final class DrbdNode {
                 number,
                 "cd %s; lib=target/dist/current/lib; %s/bin/java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xshare:auto"
                                 .formatted(UmlLab.HOME, System.getProperty("java.home"))
-                        + " --enable-native-access=ALL-UNNAMED"
-                        + " -cp testing/e2e/target/test-classes$(printf :%s $lib/{engine,common,linux}-*.jar) "
+                        // The test reads each line as an answer, so nothing is logged.
+                        + " --enable-native-access=ALL-UNNAMED -Dslf4j.internal.verbosity=ERROR"
+                        + " -cp testing/e2e/target/test-classes$(printf :%s $lib/{engine,common,linux,slf4j-api}-*.jar) "
                         + String.join(" ", DrbdGuest.class.getName(), lab.address(number), lab.address(3 - number))
                         + " 2>&1");
     }

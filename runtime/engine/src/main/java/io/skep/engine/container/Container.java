@@ -303,11 +303,15 @@ public final class Container implements CommitSource {
                                     .setStoppedByUser(false)
                                     .setRestartCount(0))
                             .build();
+                    boolean restarting = status() == ContainerStatus.RESTARTING;
                     try {
                         // Its first step persists the record.
                         launch();
                     } catch (EngineException e) {
                         failure = e;
+                        if (restarting) {
+                            endRestarts();
+                        }
                     }
                 }
             }
@@ -552,12 +556,20 @@ public final class Container implements CommitSource {
                             .setRestartCount(state.getRestartCount() + 1));
                     restarts.scheduleWithBackoff();
                 } else {
-                    takeNextExit().complete(record.getState().getExitCode());
+                    endRestarts();
                 }
             }
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * Announces that a restarting container stays exited. Its last event was sent while it still counted as running.
+     */
+    private void endRestarts() {
+        emitEvent("stop", Map.of());
+        takeNextExit().complete(record.getState().getExitCode());
     }
 
     // ---- stop, signals, pause and updates
@@ -657,7 +669,7 @@ public final class Container implements CommitSource {
             if (status() == ContainerStatus.RESTARTING) {
                 restarts.cancel();
                 updateState(state -> state.setStatus(ContainerStatus.EXITED).setSupposedToRun(false));
-                takeNextExit().complete(record.getState().getExitCode());
+                endRestarts();
                 return;
             }
             current = run;

@@ -1,6 +1,7 @@
 package io.skep.engine.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.EngineException;
@@ -22,6 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -215,6 +217,57 @@ final class ContainerExitTest {
         assertThat(between).isCompletedWithValue(ContainerStatus.RESTARTING);
         assertThat(status(container)).isEqualTo(ContainerStatus.RUNNING);
         assertThat(engine.containers().require(container.id())).isSameAs(container);
+    }
+
+    @Test
+    void anEventFollowsAStopBetweenTwoRuns() throws Exception {
+        Container container =
+                engine.containers().create("", TestEngine.createRequest(ALWAYS, "sh", "-c", "exit 1"), "");
+        container.start();
+        // The delay before the next run has then grown to 800 ms.
+        for (int run = 0; run < 4; run++) {
+            engine.awaitEvent(
+                    event -> event.action().equals("die") && event.id().equals(container.id()));
+        }
+
+        assertExitIsAnnounced(container, () -> container.stop("", Duration.ZERO));
+    }
+
+    @Test
+    void anEventFollowsTheLastRestartThatFails() throws Exception {
+        HostConfig once = HostConfig.newBuilder()
+                .setRestartPolicy(
+                        RestartPolicy.newBuilder().setName("on-failure").setMaximumRetryCount(1))
+                .build();
+        Container container = engine.containers()
+                .create("", TestEngine.createRequest(once, "/bin/sh", "-c", "rm /bin/sh; exit 1"), "");
+
+        assertExitIsAnnounced(container, container::start);
+    }
+
+    @Test
+    void anEventFollowsAUsersRestartThatFails() throws Exception {
+        Container container = engine.containers()
+                .create("", TestEngine.createRequest("/bin/sh", "-c", "rm /bin/sh; echo up; sleep 600"), "");
+        container.start();
+        container.log().read(TestEngine.FOLLOW, List::isEmpty);
+
+        assertExitIsAnnounced(
+                container,
+                () -> assertThatThrownBy(() -> container.restart("KILL", null)).hasMessageContaining("/bin/sh"));
+    }
+
+    /** Observers read a container's state only at its events. */
+    private void assertExitIsAnnounced(Container container, ThrowingCallable action) throws Exception {
+        CompletableFuture<String> announced = new CompletableFuture<>();
+        try (AutoCloseable _ = engine.listeners.listen(event -> {
+            if (status(container) == ContainerStatus.EXITED) {
+                announced.complete(event.action());
+            }
+        })) {
+            assertThatCode(action).doesNotThrowAnyException();
+            assertThat(announced.get(30, TimeUnit.SECONDS)).isIn("die", "stop");
+        }
     }
 
     @Test

@@ -201,10 +201,11 @@ final class StackRemoveCommand implements Callable<Integer> {
         }
         for (VolumeDetails volume : volumes.deleted()) {
             // A read-only path is in an unpinned volume, and has nothing that the project lacks.
-            if (!keepsData && !volume.projectPath().isEmpty() && volume.kind() != VolumeDetails.Kind.LOCAL) {
-                output.print(
-                        volume.name() + " has the data of " + volume.projectPath()
-                                + ": what the app has written there is not in your directory, and is deleted. To keep it, run instead: skep compose down --volumes");
+            if (!volume.projectPath().isEmpty() && volume.kind() != VolumeDetails.Kind.LOCAL) {
+                output.print(volume.name() + " has the data of " + volume.projectPath()
+                        + ": what the app has written there is not in your directory, and is deleted"
+                        + (keepsData ? " after 7 days" : "")
+                        + ". To keep it, run instead: skep compose down --volumes");
             }
         }
         volumes.kept().forEach((name, reason) -> output.print(name + " is kept: " + reason));

@@ -127,6 +127,10 @@ class AvailabilityTest {
         Await.untilPrints(() -> as(viewer, "status history shop"), "shop_app cannot start");
         assertThat(as(stranger, "status history").expect()).hasLineCount(1);
         assertThat(as(stranger, "status history shop_app").expectFailure()).contains("not found");
+        // The command adds the present state, which the recorder may not have sampled yet. The next test needs it
+        // saved.
+        String saved = first.directory().resolve("data/usage/availability").toString();
+        Await.untilSucceeds(() -> Shell.run("zgrep", "-aq", "cannot start", saved));
         constrain("rm");
         Await.untilMatches(
                 "the acknowledgement ends",

@@ -7,6 +7,8 @@ import process from 'node:process';
 
 const [modules, ...addresses] = process.argv.slice(2);
 const load = createRequire(`${modules}/`);
+// On a busy machine, the TLS handshakes of 30 sessions can outlast the defaults: 20 s to connect, and 10 s to upgrade.
+const HANDSHAKES_MILLIS = 60_000;
 
 async function session(address, slot) {
   const lookup = (_, options, found) => (options.all ? found(null, [{ address, family: 4 }]) : found(null, address, 4));
@@ -15,6 +17,7 @@ async function session(address, slot) {
     extraHeaders: slot ? { Cookie: `skep-sticky=${slot}` } : {},
     forceNew: true,
     reconnection: false,
+    timeout: HANDSHAKES_MILLIS,
   });
   await new Promise((resolve, reject) => {
     socket.on('connect_error', reject).on('disconnect', reject);
@@ -27,8 +30,7 @@ async function session(address, slot) {
 
 if (addresses.length === 0) {
   const { Server } = load('socket.io');
-  // On a busy machine, the TLS handshakes of 30 sessions can outlast the default of 10 s.
-  new Server(3001, { upgradeTimeout: 60_000 }).on('connection', (socket) => socket.on('task', (reply) => reply(os.hostname())));
+  new Server(3001, { upgradeTimeout: HANDSHAKES_MILLIS }).on('connection', (socket) => socket.on('task', (reply) => reply(os.hostname())));
   await import('./app.mjs');
 }
 for (const address of addresses) {

@@ -7,6 +7,7 @@ import io.skep.control.certificate.CertificateNeed;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.CertificateStep;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.linux.MemoryTurns;
 import io.skep.store.ClusterState;
@@ -14,7 +15,6 @@ import io.skep.wire.AcmeRequest;
 import io.skep.wire.AcmeSettings;
 import io.skep.wire.CertificateFailure;
 import io.skep.wire.CertificateOutcome;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ProxyIssuers;
 import io.skep.wire.Secret;
 import java.io.IOException;
@@ -180,7 +180,7 @@ final class AcmeIssuer implements AutoCloseable {
     private static List<String> proxies(ClusterState state) {
         return state.nodes().values().stream()
                 .filter(node ->
-                        node.getStatus().getState() == NodeStatus.State.READY && NodeCapabilities.runsProxy(node))
+                        Nodes.isReady(node) && NodeCapabilities.runsProxy(node))
                 .map(node -> node.getStatus().getAddr())
                 .filter(address -> !address.isEmpty())
                 .limit(PROXIES_MAX)

@@ -4,12 +4,12 @@ import io.skep.certs.tls.TrustedClientCas;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Access;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import java.net.InetSocketAddress;
 import java.security.Principal;
 import java.security.cert.X509Certificate;
@@ -81,7 +81,7 @@ final class DockerApiMonitor {
         return cluster.localState().nodes().values().stream()
                 .filter(node -> node.hasDescription()
                         && !NodeCapabilities.isSkep(node)
-                        && node.getStatus().getState() == NodeStatus.State.READY
+                        && Nodes.isReady(node)
                         && !address(node).isEmpty())
                 .toList();
     }

@@ -26,6 +26,7 @@ import io.skep.common.SteadyClock;
 import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.manager.Manager;
 import io.skep.node.SwarmDirectory.Setup;
 import io.skep.registry.ClusterRegistryClient;
@@ -37,7 +38,6 @@ import io.skep.wire.FloatingAddressReport;
 import io.skep.wire.NodeCallsGrpc;
 import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeDevices;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Peer;
 import io.skep.wire.SessionMessage;
 import java.io.IOException;
@@ -331,7 +331,7 @@ final class RunningNode implements AutoCloseable {
             return List.of();
         }
         return now.localState().nodes().values().stream()
-                .filter(node -> node.getStatus().getState() != NodeStatus.State.DOWN
+                .filter(node -> !Nodes.isDown(node)
                         && node.hasDescription()
                         && !node.getStatus().getAddr().isEmpty()
                         && !NodeCapabilities.isSkep(node))

@@ -23,13 +23,13 @@ import io.skep.control.explain.RecentDeployments;
 import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.explain.ShutdownFindings;
 import io.skep.control.explain.StackUpdateFindings;
+import io.skep.control.model.Nodes;
 import io.skep.control.verdict.ProtectionFindings;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.NotificationChannel;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
@@ -68,7 +68,7 @@ public final class ClusterFindings {
     static List<Finding> onLeader(ClusterState state, List<Member> members, String leaderId, Instant now) {
         List<Finding> findings = new ArrayList<>(new ClusterStatus(state, state, members, now).findings());
         for (Node node : state.nodes().values()) {
-            if (node.getStatus().getState() == NodeStatus.State.READY) {
+            if (Nodes.isReady(node)) {
                 findings.addAll(conditions(FindingSubjects.of(node), ClusterConditions.of(state, node).stream()));
             }
             if (node.getId().equals(leaderId)) {

@@ -3,6 +3,7 @@ package io.skep.registry;
 import io.grpc.stub.BlockingClientCall;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.image.RegistryStore;
 import io.skep.image.RegistryStore.BlobRequest;
 import io.skep.manager.ClusterAccess;
@@ -12,7 +13,6 @@ import io.skep.store.Consensus.Member;
 import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
-import io.skep.wire.NodeStatus;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -90,7 +90,7 @@ public final class RegistryPeers implements RegistryStore.Peers {
     }
 
     private static boolean isReplica(@Nullable Node node) {
-        return node != null && node.getStatus().getState() == NodeStatus.State.READY && NodeCapabilities.isSkep(node);
+        return node != null && Nodes.isReady(node) && NodeCapabilities.isSkep(node);
     }
 
     /** Sends a request without a body to a manager, and returns the response stream. */

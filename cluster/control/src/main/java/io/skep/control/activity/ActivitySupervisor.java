@@ -3,13 +3,13 @@ package io.skep.control.activity;
 import com.google.protobuf.Message;
 import io.skep.common.HumanDuration;
 import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import java.time.Duration;
 import java.time.Instant;
@@ -130,7 +130,7 @@ public final class ActivitySupervisor implements Loop {
             Node node = state.nodes().get(id);
             if (node == null) {
                 return "its node was removed from the swarm";
-            } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+            } else if (Nodes.isDown(node)) {
                 return "node " + DisplayFormat.name(node) + " is down";
             }
         }

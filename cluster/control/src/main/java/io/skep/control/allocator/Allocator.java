@@ -8,6 +8,7 @@ import io.skep.control.alias.ServiceAliases;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
@@ -23,7 +24,6 @@ import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.NetworkAttachmentConfig;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -227,7 +227,7 @@ public final class Allocator implements Loop {
     private void observeNode(Event<Node> event) {
         Node before = event.before();
         Node after = event.after();
-        if (after == null || after.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (after == null || Nodes.isDown(after)) {
             // A replacement may be waiting for the fixed address of a task there.
             dirtyTasks.addAll(waitingTasks);
         }

@@ -7,6 +7,7 @@ import io.skep.control.balance.DrainPreview.DataOutcome;
 import io.skep.control.balance.DrainPreview.TaskOutcome;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.NetworkGroups;
+import io.skep.control.model.Nodes;
 import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.orchestrator.StartFirstDrainer;
 import io.skep.control.scheduler.NodeFit;
@@ -26,7 +27,6 @@ import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeMove;
@@ -195,8 +195,7 @@ public final class DrainPreviewer {
     }
 
     private boolean isUp() {
-        Node node = state.nodes().get(nodeId);
-        return node != null && node.getStatus().getState() != NodeStatus.State.DOWN;
+        return !Nodes.isLost(state, nodeId);
     }
 
     private DataOutcome outcome(Storage data, Set<String> services) {

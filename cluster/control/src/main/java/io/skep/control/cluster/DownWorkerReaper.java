@@ -2,6 +2,7 @@ package io.skep.control.cluster;
 
 import io.skep.common.HumanDuration;
 import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -11,7 +12,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,7 +50,7 @@ public final class DownWorkerReaper implements Loop {
 
     private static boolean isDownWorker(@Nullable Node node) {
         return node != null
-                && node.getStatus().getState() == NodeStatus.State.DOWN
+                && Nodes.isDown(node)
                 && node.getRole() == NodeRole.WORKER
                 && node.getSpec().getDesiredRole() == NodeRole.WORKER;
     }

@@ -2,12 +2,12 @@ package io.skep.control.cluster;
 
 import io.skep.common.Subnet;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import io.skep.wire.UnannouncedTasks;
 import java.net.InetAddress;
@@ -68,7 +68,7 @@ public final class GossipAnnouncements {
 
     private static List<UnannouncedTasks.Entry> missing(
             ClusterState state, Node node, BiPredicate<String, InetAddress> isUnannounced) {
-        if (node.getStatus().getState() != NodeStatus.State.READY
+        if (!Nodes.isReady(node)
                 || node.getStatus().getMissingFromGossip()
                 || NodeCapabilities.featureLevel(node) >= FeatureLevel.OBSERVED_APPS) {
             return List.of();

@@ -3,7 +3,6 @@ package io.skep.control.cluster;
 import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -67,7 +66,7 @@ public final class GossipPresence {
     }
 
     private static boolean shouldGossip(Node node) {
-        return node.getStatus().getState() == NodeStatus.State.READY
+        return Nodes.isReady(node)
                 && Nodes.withoutExecutor(node).isEmpty()
                 && Nodes.blockingCondition(node) == null;
     }

@@ -127,7 +127,7 @@ public final class NodeLiveness implements Loop {
         }
         Instant reconnectUntil = cluster == null ? Instant.EPOCH : ProtoTimes.instant(cluster.getReconnectUntil());
         for (Node node : state.nodes().values()) {
-            if (isDown(node)) {
+            if (Nodes.isDown(node)) {
                 downSince.put(node.getId(), now);
             } else if (hasRegistered(node)) {
                 recordLease(node.getId(), UNKNOWN_MANAGER, newLease(now, FIRST_GRACE_PERIODS));
@@ -151,7 +151,7 @@ public final class NodeLiveness implements Loop {
     public boolean isStatusCurrent(ClusterState state, Task task, Instant now) {
         Node node = state.nodes().get(task.getNodeId());
         Instant connected = connectedAt.get(task.getNodeId());
-        if (node == null || connected == null || node.getStatus().getState() != NodeStatus.State.READY) {
+        if (node == null || connected == null || !Nodes.isReady(node)) {
             return false;
         }
         return NodeCapabilities.featureLevel(node) >= FeatureLevel.VOLUMES
@@ -175,7 +175,7 @@ public final class NodeLiveness implements Loop {
             }
             recordLease(id, manager, newLease(now, gracePeriods(node)));
             connectedAt.putIfAbsent(id, now);
-            if (node.getStatus().getState() != NodeStatus.State.READY) {
+            if (!Nodes.isReady(node)) {
                 setState(transaction, node, NodeStatus.State.READY, Nodes.withoutExecutor(node));
             }
         }
@@ -254,7 +254,7 @@ public final class NodeLiveness implements Loop {
             leases.remove(node.id());
             connectedAt.remove(node.id());
         }
-        if (after != null && isDown(after)) {
+        if (after != null && Nodes.isDown(after)) {
             if (!downSince.containsKey(node.id())) {
                 justDown.add(node.id());
             }
@@ -334,7 +334,7 @@ public final class NodeLiveness implements Loop {
 
     private static void markUnknown(Transaction transaction, String id) {
         Node node = transaction.state().nodes().get(id);
-        if (node != null && node.getStatus().getState() == NodeStatus.State.READY) {
+        if (node != null && Nodes.isReady(node)) {
             setState(transaction, node, NodeStatus.State.UNKNOWN, UNKNOWN_MESSAGE);
         }
     }
@@ -348,7 +348,7 @@ public final class NodeLiveness implements Loop {
             return;
         }
         Node node = transaction.state().nodes().get(id);
-        if (node != null && !isDown(node)) {
+        if (node != null && !Nodes.isDown(node)) {
             setState(transaction, node, NodeStatus.State.DOWN, DOWN_MESSAGE);
         }
     }
@@ -413,10 +413,6 @@ public final class NodeLiveness implements Loop {
         // A shorter period applies only between nodes and their managers: nodes detect a failed manager no faster with
         // it.
         heartbeatPeriod = period.compareTo(HEARTBEAT_PERIOD_DEFAULT) > 0 ? period : HEARTBEAT_PERIOD_DEFAULT;
-    }
-
-    private static boolean isDown(Node node) {
-        return node.getStatus().getState() == NodeStatus.State.DOWN;
     }
 
     private static boolean hasRegistered(Node node) {

@@ -3,12 +3,12 @@ package io.skep.control.command;
 import io.skep.common.ShellWords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 
 /** Keeps a stack from becoming a second writer beside the containers that Docker Compose runs for the same project. */
@@ -22,7 +22,7 @@ final class ComposeProjectRule {
             return;
         }
         for (Node node : state.nodes().values()) {
-            if (node.getStatus().getState() != NodeStatus.State.DOWN
+            if (!Nodes.isDown(node)
                     && node.getDescription().getComposeProjectsList().contains(stack)) {
                 throw new CommandException(
                         Code.FAILED_PRECONDITION,

@@ -170,7 +170,7 @@ final class NodeCommands {
                     "node " + id + " is a cluster manager and is a member of the raft cluster."
                             + " It must be demoted to worker before removal");
         }
-        if (!request.getForce() && node.getStatus().getState() == NodeStatus.State.READY) {
+        if (!request.getForce() && Nodes.isReady(node)) {
             throw new CommandException(Code.FAILED_PRECONDITION, "node " + id + " is not down and can't be removed");
         }
         List<String> owned = request.getForce() ? List.of() : VolumeRecords.pinnedTo(state, id);

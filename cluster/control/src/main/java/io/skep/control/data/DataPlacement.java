@@ -6,6 +6,7 @@ import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.Constraints;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
@@ -16,7 +17,6 @@ import io.skep.store.ClusterState;
 import io.skep.wire.DataUse;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import java.util.ArrayList;
 import java.util.List;
@@ -180,7 +180,7 @@ public final class DataPlacement {
         return node != null
                 && !TaskStates.evictsTasks(node)
                 && node.getSpec().getAvailability() == Availability.ACTIVE
-                && (node.getStatus().getState() != NodeStatus.State.READY || hasTaskOn(use, false));
+                && (!Nodes.isReady(node) || hasTaskOn(use, false));
     }
 
     private boolean hasTaskOn(DataUse use, boolean desired) {
@@ -209,8 +209,8 @@ public final class DataPlacement {
     static @Nullable String unavailability(@Nullable Node node) {
         if (node == null) {
             return "was removed from the swarm";
-        } else if (node.getStatus().getState() != NodeStatus.State.READY) {
-            return node.getStatus().getState() == NodeStatus.State.DOWN ? "is down" : "has not reconnected yet";
+        } else if (!Nodes.isReady(node)) {
+            return Nodes.isDown(node) ? "is down" : "has not reconnected yet";
         }
         return switch (node.getSpec().getAvailability()) {
             case DRAIN -> "is drained";
@@ -238,7 +238,7 @@ public final class DataPlacement {
                     : new Hint(
                             "join that host again and use its copy",
                             "skep volume adopt " + location.source() + " --node NODE");
-        } else if (node.getStatus().getState() != NodeStatus.State.READY) {
+        } else if (!Nodes.isReady(node)) {
             first = new Hint("wait for the node", "");
         } else if (unavailability != null) {
             first = new Hint("activate the node", "skep node resume " + ShellWords.quote(name));

@@ -1,6 +1,7 @@
 package io.skep.control.data;
 
 import io.skep.common.MountLabels;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataRecords;
 import io.skep.store.ClusterState;
@@ -9,7 +10,6 @@ import io.skep.wire.DataRecord;
 import io.skep.wire.HostPathCopy;
 import io.skep.wire.HostPathState;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -52,7 +52,7 @@ public final class DeletedHostPaths {
     }
 
     private static boolean canAnswer(@Nullable Node node) {
-        return node != null && HostPathCopies.reports(node) && node.getStatus().getState() == NodeStatus.State.READY;
+        return node != null && HostPathCopies.reports(node) && Nodes.isReady(node);
     }
 
     private static boolean isUsed(ClusterState state, String path) {

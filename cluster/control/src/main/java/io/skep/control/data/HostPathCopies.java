@@ -5,6 +5,7 @@ import io.skep.common.MountLabels;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.control.volume.DataMount;
@@ -18,7 +19,6 @@ import io.skep.wire.DataUse;
 import io.skep.wire.HostPathCopy;
 import io.skep.wire.HostPathState;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.VolumeRecord;
@@ -74,7 +74,7 @@ final class HostPathCopies {
                         && !use.getPerNode()
                         && on(data, use.getNodeId()) == null)
                 .flatMap(use -> Stream.ofNullable(state.nodes().get(use.getNodeId())))
-                .filter(node -> node.getStatus().getState() == NodeStatus.State.DOWN
+                .filter(node -> Nodes.isDown(node)
                         && NodeCapabilities.featureLevel(node) > 0
                         && !reports(node))
                 .findFirst()

@@ -4,6 +4,7 @@ import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.activity.Activities;
 import io.skep.control.bind.BindSources;
 import io.skep.control.model.Constraints;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.control.volume.DataMount;
@@ -17,7 +18,6 @@ import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.HostPathCopy;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.TaskSpec;
 import io.skep.wire.VolumeRecord;
@@ -67,7 +67,7 @@ public final class HostPathSurvey {
                     .anyMatch(task -> TaskStates.isDesired(task)
                             && WAITS.contains(TaskWaits.of(task.getStatus()).reason()));
             for (Node node : state.nodes().values()) {
-                if (HostPathCopies.reports(node) && node.getStatus().getState() == NodeStatus.State.READY) {
+                if (HostPathCopies.reports(node) && Nodes.isReady(node)) {
                     Stream<String> asked = waits
                             ? paths.stream()
                             : mounts.stream()
@@ -160,7 +160,7 @@ public final class HostPathSurvey {
             HostPathCopy copy = HostPathCopies.on(data, id);
             boolean replaced = former == null
                     ? recordedNames(data, id).anyMatch(DisplayFormat.name(node)::equals)
-                    : former.getStatus().getState() == NodeStatus.State.DOWN
+                    : Nodes.isDown(former)
                             && !id.equals(node.getId())
                             && DisplayFormat.name(former).equals(DisplayFormat.name(node));
             if (replaced

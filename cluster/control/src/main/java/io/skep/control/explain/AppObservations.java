@@ -6,6 +6,7 @@ import io.skep.apitypes.finding.TaskEndReason;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Shutdowns;
 import io.skep.control.model.StackUpdates;
@@ -20,7 +21,6 @@ import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySpan.State;
 import io.skep.wire.AvailabilitySubject;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
@@ -247,7 +247,7 @@ public final class AppObservations {
     private @Nullable Finding nodeLoss(Task task) {
         Node node = state.nodes().get(task.getNodeId());
         boolean lost = node != null
-                && (node.getStatus().getState() == NodeStatus.State.DOWN
+                && (Nodes.isDown(node)
                         || node.getDescription().getUnconfirmedTasksList().contains(task.getId())
                         || TaskWaits.end(task.getStatus()).reason() == TaskEndReason.HOST_SHUTDOWN);
         return node != null && lost

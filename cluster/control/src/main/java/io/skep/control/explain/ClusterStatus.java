@@ -10,6 +10,7 @@ import io.skep.apitypes.status.Explanation;
 import io.skep.common.HumanDuration;
 import io.skep.common.NodeCondition;
 import io.skep.common.ShellWords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -18,7 +19,6 @@ import io.skep.wire.JobRun;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.UpdateStatus.UpdateState;
@@ -143,7 +143,7 @@ public final class ClusterStatus {
                     .filter(each -> each.nodeId().equals(node.getId()))
                     .findFirst()
                     .orElse(null);
-            if (node.getStatus().getState() != NodeStatus.State.READY) {
+            if (!Nodes.isReady(node)) {
                 // A drained worker is off for maintenance.
                 if (member != null || node.getSpec().getAvailability() != Availability.DRAIN) {
                     addUnavailable(node, member != null, explained++ < EXPLAINED_MAX);
@@ -181,7 +181,7 @@ public final class ClusterStatus {
                 hints.addAll(finding.hints());
             }
         }
-        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (Nodes.isDown(node)) {
             boolean hasNamesake = state.nodes().values().stream()
                     .anyMatch(other -> !other.getId().equals(node.getId())
                             && DisplayFormat.name(other).equals(name));

@@ -4,10 +4,10 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,7 +18,7 @@ public final class ComposeProjectFindings {
     public static List<Finding> of(ClusterState state) {
         List<Finding> findings = new ArrayList<>();
         for (Node node : state.nodes().values()) {
-            if (node.getStatus().getState() == NodeStatus.State.READY) {
+            if (Nodes.isReady(node)) {
                 for (String project : node.getDescription().getComposeProjectsList()) {
                     findings.add(describe(state, node, project).withKey("compose " + project));
                 }

@@ -9,6 +9,7 @@ import io.skep.common.MountLabels;
 import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
 import io.skep.control.model.ConvertedBinds;
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
@@ -21,7 +22,6 @@ import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.Mount;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.VolumeRecord;
@@ -175,7 +175,7 @@ public final class DataFindings {
 
     private void addSecondCopy(String source, String service, String nodeId) {
         Node node = state.nodes().get(nodeId);
-        if (node == null || node.getStatus().getState() != NodeStatus.State.READY) {
+        if (node == null || !Nodes.isReady(node)) {
             return;
         }
         String name = VolumeRecords.nodeName(state, nodeId);

@@ -22,7 +22,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -186,7 +185,7 @@ public final class Explainer {
     }
 
     private static int addConditions(Node node, List<NodeConditionReport> conditions, FindingCollector findings) {
-        boolean current = node.getStatus().getState() == NodeStatus.State.READY;
+        boolean current = Nodes.isReady(node);
         for (NodeConditionReport condition : conditions) {
             findings.add(
                     "node " + DisplayFormat.name(node),
@@ -356,7 +355,7 @@ public final class Explainer {
     public Explanation explain(Node node) {
         FindingCollector findings = new FindingCollector();
         String name = DisplayFormat.name(node);
-        boolean ready = node.getStatus().getState() == NodeStatus.State.READY;
+        boolean ready = Nodes.isReady(node);
         boolean available = Nodes.isAvailable(node);
         int conditions = addConditions(node, ClusterConditions.of(visible, node), findings);
         ProbeFindings.listeners(state, visible).stream()

@@ -24,7 +24,6 @@ import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Notification;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
@@ -78,7 +77,7 @@ public final class FindingCauses {
         this.now = now;
         this.links = new DashboardLinks(state);
         this.unavailable = state.nodes().values().stream()
-                .filter(node -> !isReady(node) || isDrained(node) || Nodes.blockingCondition(node) != null)
+                .filter(node -> !Nodes.isReady(node) || isDrained(node) || Nodes.blockingCondition(node) != null)
                 .sorted(Comparator.comparing(FindingCauses::isDrained))
                 .toList();
         findings.forEach(this::index);
@@ -104,7 +103,7 @@ public final class FindingCauses {
     /** The status omits the conditions of a node that is down, but they are not resolved. */
     public static List<Finding> conditionsOfAbsentNodes(ClusterState state) {
         return state.nodes().values().stream()
-                .filter(node -> !isReady(node))
+                .filter(node -> !Nodes.isReady(node))
                 .flatMap(node -> ClusterConditions.of(state, node).stream()
                         .map(condition -> ClusterStatus.finding(FindingSubjects.of(node), condition)
                                 .silent()))
@@ -173,7 +172,7 @@ public final class FindingCauses {
         }
         VolumeRecord volume = subject.type().equals("volume") ? state.volumes().get(subject.id()) : null;
         Node node = state.nodes().get(volume == null ? subject.id() : volume.getNodeId());
-        return node == null || isReady(node) || isNodeLoss(finding) || finding.category() == Category.QUORUM
+        return node == null || Nodes.isReady(node) || isNodeLoss(finding) || finding.category() == Category.QUORUM
                 ? ""
                 : node.getId();
     }
@@ -304,10 +303,6 @@ public final class FindingCauses {
 
     private static boolean isNodeLoss(Finding finding) {
         return finding.category() == Category.NODE || finding.category() == Category.MANAGER;
-    }
-
-    private static boolean isReady(Node node) {
-        return node.getStatus().getState() == NodeStatus.State.READY;
     }
 
     /** A node without an engine is always drained, which is not planned work. */

@@ -5,13 +5,13 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.FloatingAddressReport;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -55,7 +55,7 @@ public record FloatingAddressStatus(String address, List<Candidate> managers) {
                 managers.add(reported(node, address, own));
             } else if (!quorum) {
                 managers.add(unreported(node, State.UNKNOWN, "reports need a quorum"));
-            } else if (!member.reachable() || node.getStatus().getState() == NodeStatus.State.DOWN) {
+            } else if (!member.reachable() || Nodes.isDown(node)) {
                 managers.add(unreported(node, State.UNAVAILABLE, "the node is unreachable"));
             } else {
                 managers.add(reported(node, address, node.getDescription().getFloatingAddress()));

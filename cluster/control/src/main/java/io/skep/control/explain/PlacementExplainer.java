@@ -19,7 +19,6 @@ import io.skep.wire.GenericResource;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.PlatformOrBuilder;
 import io.skep.wire.Resources;
 import io.skep.wire.Task;
@@ -278,10 +277,10 @@ final class PlacementExplainer {
             if (!isVisible(node)) {
                 continue;
             }
-            if (node.getStatus().getState() == NodeStatus.State.READY) {
+            if (Nodes.isReady(node)) {
                 NodeConditionReport blocking = Nodes.blockingCondition(node);
                 hints.addAll(blocking == null ? List.of(activateHint(node)) : Hint.ofFix(blocking.getFix()));
-            } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+            } else if (Nodes.isDown(node)) {
                 hints.add(new Hint(
                         "start " + DisplayFormat.name(node) + " and its daemon, or check that it can reach a manager",
                         ""));

@@ -3,6 +3,7 @@ package io.skep.control.explain;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
@@ -11,7 +12,6 @@ import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -113,7 +113,7 @@ final class PlannedStop {
         return !TaskStates.isDesired(task)
                 && (reached == TaskState.RUNNING || reached == TaskState.SHUTDOWN)
                 && node != null
-                && node.getStatus().getState() != NodeStatus.State.DOWN;
+                && !Nodes.isDown(node);
     }
 
     private static boolean isRecent(Instant time, Instant now) {

@@ -8,6 +8,7 @@ import io.skep.common.NodeCondition;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.network.FirewallAdvice;
+import io.skep.control.model.Nodes;
 import io.skep.control.proxy.ProbeLabel;
 import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
@@ -16,7 +17,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Source;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.Service;
@@ -103,7 +103,7 @@ final class ProbeFindings {
         byNode.forEach((id, failures) -> {
             Node node = visible.nodes().get(id);
             if (node != null
-                    && node.getStatus().getState() == NodeStatus.State.READY
+                    && Nodes.isReady(node)
                     && !reportsProxyDown(node, settings)) {
                 findings.add(listener(state, node, failures));
             }

@@ -1,5 +1,6 @@
 package io.skep.control.explain;
 
+import io.skep.control.model.Nodes;
 import io.skep.control.proxy.ProbeRing;
 import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
@@ -9,7 +10,6 @@ import io.skep.wire.BackendFailure.Doubt;
 import io.skep.wire.BackendFailure.Source;
 import io.skep.wire.DeclaredPort;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import java.util.Comparator;
 import java.util.List;
@@ -45,7 +45,7 @@ record ProbeVerdict(BackendFailure failure, String limit, boolean harmless) {
     /** Returns the reports of the nodes that are ready. */
     static Stream<BackendFailure> reports(ClusterState state) {
         return state.nodes().values().stream()
-                .filter(node -> node.getStatus().getState() == NodeStatus.State.READY)
+                .filter(Nodes::isReady)
                 .flatMap(node -> node.getDescription().getBackendFailuresList().stream());
     }
 

@@ -7,11 +7,11 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -32,7 +32,7 @@ public final class RebootFindings {
         }
         for (Node node : state.nodes().values()) {
             String reason = node.getDescription().getRebootReason();
-            if (!reason.isEmpty() && node.getStatus().getState() == NodeStatus.State.READY) {
+            if (!reason.isEmpty() && Nodes.isReady(node)) {
                 findings.add(notice(
                         FindingCode.REBOOT_DUE,
                         FindingSubjects.of(node),

@@ -4,13 +4,13 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.status.Explanation;
 import io.skep.common.NodeCondition;
+import io.skep.control.model.Nodes;
 import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.Service;
 import java.time.Instant;
@@ -95,7 +95,7 @@ public final class RouteExplainer {
         boolean found = false;
         for (Node node : visible.nodes().values()) {
             for (NodeConditionReport condition : ClusterConditions.of(visible, node)) {
-                if (node.getStatus().getState() == NodeStatus.State.READY && isAbout(condition, route)) {
+                if (Nodes.isReady(node) && isAbout(condition, route)) {
                     findings.add(
                             "node " + DisplayFormat.name(node),
                             ClusterStatus.finding(FindingSubjects.of(node), condition));

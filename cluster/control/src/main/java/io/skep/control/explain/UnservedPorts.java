@@ -6,12 +6,12 @@ import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.HostOptions.BoundPort;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -100,7 +100,7 @@ public final class UnservedPorts {
 
     /** @param address empty for all of a node's addresses */
     private static boolean couldServe(Node node, String address) {
-        return node.getStatus().getState() == NodeStatus.State.READY
+        return Nodes.isReady(node)
                 && !node.getDescription().getEngine().containsLabels(SkepLabel.WITHOUT_EXECUTOR.key())
                 && (address.isEmpty() || (NodeCapabilities.isSkep(node) && hasAddress(node, Subnet.address(address))));
     }
@@ -128,7 +128,7 @@ public final class UnservedPorts {
         String text = Subnet.text(address);
         return address.isLoopbackAddress()
                 || state.nodes().values().stream()
-                        .anyMatch(node -> node.getStatus().getState() == NodeStatus.State.READY
+                        .anyMatch(node -> Nodes.isReady(node)
                                 && node.getDescription().getHostAddressesList().contains(text));
     }
 

@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.control.data.DataPlacement;
 import io.skep.control.model.NetworkGroups;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.control.volume.DataMount;
@@ -18,7 +19,6 @@ import io.skep.control.volume.VolumeWarnings;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
@@ -67,13 +67,13 @@ final class VolumeExplainer {
             if (volume.getKind() != VolumeRecord.Kind.PINNED
                     || volume.getNodeId().isEmpty()
                     || volume.hasHold()
-                    || isReady(state.nodes().get(volume.getNodeId()))) {
+                    || Nodes.isReady(state.nodes().get(volume.getNodeId()))) {
                 continue;
             }
             Node owner = state.nodes().get(volume.getNodeId());
             String name = owner == null ? volume.getNodeName() : DisplayFormat.name(owner);
             visible.nodes().values().stream()
-                    .filter(node -> isReady(node) && DisplayFormat.name(node).equals(name))
+                    .filter(node -> Nodes.isReady(node) && DisplayFormat.name(node).equals(name))
                     .forEach(node -> hints.add(new Hint(
                             "a node named " + name + " has joined again; if it is the same host, use its copy",
                             "skep volume adopt " + volume.getName() + " --node " + node.getId())));
@@ -83,10 +83,6 @@ final class VolumeExplainer {
                 .filter(hint -> !rejoined || !hint.command().startsWith("skep volume adopt "))
                 .forEach(hints::add);
         return diagnosis.withHints(hints);
-    }
-
-    private static boolean isReady(@Nullable Node node) {
-        return node != null && node.getStatus().getState() == NodeStatus.State.READY;
     }
 
     private Finding onOwner(Task task, VolumePlacement volumes) {

@@ -2,11 +2,11 @@ package io.skep.control.follow;
 
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.CertificateSource;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
@@ -41,7 +41,7 @@ public record HostedRepository(List<String> addresses, String rootCertificate) {
         }
         List<String> addresses = state.nodes().values().stream()
                 .filter(node ->
-                        NodeCapabilities.runsProxy(node) && node.getStatus().getState() == NodeStatus.State.READY)
+                        NodeCapabilities.runsProxy(node) && Nodes.isReady(node))
                 .sorted(Comparator.comparing((Node node) -> !node.getId().equals(leaderId))
                         .thenComparing(Node::getId))
                 // A loopback client is on the LAN, even if the node's address is public.

@@ -9,7 +9,6 @@ import io.skep.wire.Cluster;
 import io.skep.wire.HeldImage;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Platform;
 import io.skep.wire.Service;
 import java.time.Instant;
@@ -44,7 +43,7 @@ public final class ImageCopies {
         }
 
         boolean isUsable() {
-            return exists() && node.getStatus().getState() != NodeStatus.State.DOWN;
+            return exists() && !Nodes.isDown(node);
         }
 
         HeldImage asVersion() {

@@ -5,7 +5,6 @@ import io.skep.wire.HeldImage;
 import io.skep.wire.ImageDuty;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.TaskSpec;
@@ -103,7 +102,7 @@ public final class ImageKeepers {
 
     private static Stream<Node> keepers(List<Node> nodes, TaskSpec spec, HeldImage version) {
         List<Node> ranked = nodes.stream()
-                .filter(node -> node.getStatus().getState() != NodeStatus.State.DOWN)
+                .filter(node -> !Nodes.isDown(node))
                 .filter(node -> progress(node, version) == Progress.HAS_VERSION || isFit(node, spec))
                 .sorted(Comparator.comparing((Node node) -> progress(node, version))
                         .thenComparing(node ->

@@ -2,6 +2,7 @@ package io.skep.control.model;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.label.SkepLabel;
+import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
@@ -19,10 +20,37 @@ public final class Nodes {
         return node.getDescription().getEngine().getLabelsOrDefault(SkepLabel.WITHOUT_EXECUTOR.key(), "");
     }
 
+    /** Returns whether a node has a session. One that is neither ready nor down has yet to find a new leader. */
+    public static boolean isReady(@Nullable Node node) {
+        return node != null && node.getStatus().getState() == NodeStatus.State.READY;
+    }
+
+    public static boolean isReady(ClusterState state, String nodeId) {
+        return isReady(state.nodes().get(nodeId));
+    }
+
+    /** Returns whether the leader has given up waiting for a node. Its tasks may still run. */
+    public static boolean isDown(Node node) {
+        return node.getStatus().getState() == NodeStatus.State.DOWN;
+    }
+
+    /** Returns whether a node is down or has been removed. */
+    public static boolean isLost(@Nullable Node node) {
+        return node == null || isDown(node);
+    }
+
+    public static boolean isLost(ClusterState state, String nodeId) {
+        return isLost(state.nodes().get(nodeId));
+    }
+
+    public static boolean isDrained(@Nullable Node node) {
+        return node != null && node.getSpec().getAvailability() == NodeSpec.Availability.DRAIN;
+    }
+
     /** Returns whether a node is ready and takes new tasks. */
     public static boolean isAvailable(@Nullable Node node) {
         return node != null
-                && node.getStatus().getState() == NodeStatus.State.READY
+                && isReady(node)
                 && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE
                 && blockingCondition(node) == null;
     }

@@ -6,7 +6,6 @@ import io.skep.store.Transaction;
 import io.skep.wire.Handover;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.RestartPolicy;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -49,14 +48,13 @@ public final class TaskStates {
                 || task.getStatus().getStateValue() < TaskState.ASSIGNED_VALUE) {
             return true;
         }
-        Node node = state.nodes().get(task.getNodeId());
-        return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
+        return Nodes.isLost(state, task.getNodeId());
     }
 
     /** Returns whether a node must not keep its tasks: it is gone, down or drained. */
     public static boolean evictsTasks(@Nullable Node node) {
         return node == null
-                || node.getStatus().getState() == NodeStatus.State.DOWN
+                || Nodes.isDown(node)
                 || node.getSpec().getAvailability() == Availability.DRAIN;
     }
 
@@ -70,7 +68,7 @@ public final class TaskStates {
             return false;
         }
         return node == null
-                || node.getStatus().getState() == NodeStatus.State.DOWN
+                || Nodes.isDown(node)
                 || (!outlastsDrain(task)
                         && NetworkModes.inNamespace(state, task).stream()
                                 .flatMap(member -> member.getVolumeClaimsList().stream())

@@ -11,7 +11,6 @@ import io.skep.store.Event;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ReplicatedJob;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -162,7 +161,7 @@ public final class JobOrchestrator extends Orchestrator {
                 Constraints.of(service.getSpec().getTask().getPlacement());
         for (Node node : transaction.state().nodes().values()) {
             SlotKey key = new SlotKey(service.getId(), 0, node.getId());
-            boolean fits = node.getStatus().getState() == NodeStatus.State.READY
+            boolean fits = Nodes.isReady(node)
                     && node.getSpec().getAvailability() == Availability.ACTIVE
                     && Constraints.match(constraints, node)
                     && HostOptionSupport.fitsFirstTask(service.getSpec().getTask(), node);

@@ -16,7 +16,6 @@ import io.skep.store.Transaction;
 import io.skep.wire.Handover;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -82,7 +81,7 @@ public final class StartFirstDrainer implements Loop {
     private static boolean isDrained(@Nullable Node node) {
         return node != null
                 && node.getSpec().getAvailability() == NodeSpec.Availability.DRAIN
-                && node.getStatus().getState() != NodeStatus.State.DOWN
+                && !Nodes.isDown(node)
                 && Nodes.withoutExecutor(node).isEmpty();
     }
 
@@ -197,7 +196,7 @@ public final class StartFirstDrainer implements Loop {
         Node node = state.nodes().get(task.getNodeId());
         return TaskStates.isServing(task)
                 && node != null
-                && node.getStatus().getState() != NodeStatus.State.DOWN
+                && !Nodes.isDown(node)
                 && Constraints.match(Constraints.of(task.getSpec().getPlacement()), node)
                 && HostOptionSupport.fits(task.getSpec(), node);
     }

@@ -81,7 +81,7 @@ public record MethodChoice(Method method, String reason) {
                     + " --node NODE\"");
         } else if (volume.getNodeId().isEmpty()) {
             return open("waiting for its first task");
-        } else if (owner == null || !Replicas.isReady(state, owner.getId())) {
+        } else if (owner == null || !Nodes.isReady(state, owner.getId())) {
             return open("its node " + VolumeRecords.ownerName(state, volume) + " is down");
         } else if (!isCapable(owner)) {
             return open("its node " + DisplayFormat.name(owner) + " does not run Skep 0.5.0 or later on Linux");
@@ -144,7 +144,7 @@ public record MethodChoice(Method method, String reason) {
     }
 
     private static @Nullable String exclusion(ClusterState state, VolumeRecord volume, Node node) {
-        return Replicas.isReady(state, node.getId())
+        return Nodes.isReady(state, node.getId())
                 ? RestoreTarget.exclusion(state, volume.getName(), node)
                 : "node " + DisplayFormat.name(node) + " is down";
     }

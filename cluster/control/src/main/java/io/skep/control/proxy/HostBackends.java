@@ -1,9 +1,9 @@
 package io.skep.control.proxy;
 
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -38,7 +38,7 @@ public final class HostBackends {
                         && task.getSpec().getProxyPort() == 0)
                 .filter(task -> onHost || HostModeRoutes.areServedBy(service.getSpec(), task))
                 .flatMap(task -> Stream.ofNullable(state.nodes().get(task.getNodeId())))
-                .filter(node -> node.getStatus().getState() != NodeStatus.State.DOWN)
+                .filter(node -> !Nodes.isDown(node))
                 .map(node -> node.getStatus().getAddr())
                 .filter(address -> !address.isEmpty())
                 .distinct()

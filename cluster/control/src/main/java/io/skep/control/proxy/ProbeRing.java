@@ -3,6 +3,7 @@ package io.skep.control.proxy;
 import io.skep.common.NodeCondition;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -10,7 +11,6 @@ import io.skep.wire.DeclaredPort;
 import io.skep.wire.HostOptions.BoundPort;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProbePlan;
 import io.skep.wire.RouteProbe;
@@ -42,7 +42,7 @@ public record ProbeRing(List<Node> nodes) {
 
     /** An older proxy would take probes for clients' requests. */
     private static boolean isMember(Node node) {
-        return node.getStatus().getState() == NodeStatus.State.READY
+        return Nodes.isReady(node)
                 && !node.getStatus().getAddr().isEmpty()
                 && NodeCapabilities.runsProxy(node)
                 && NodeCapabilities.featureLevel(node) >= FeatureLevel.DATA_ACTIVITIES;

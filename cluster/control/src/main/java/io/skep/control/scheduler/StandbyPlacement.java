@@ -1,12 +1,12 @@
 package io.skep.control.scheduler;
 
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StandbyDuties;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.List;
@@ -28,7 +28,7 @@ final class StandbyPlacement {
         return state.tasksOfService(task.getServiceId()).stream().anyMatch(other -> {
             Node node = TaskStates.isDesired(other) ? null : state.nodes().get(other.getNodeId());
             return node != null
-                    && node.getStatus().getState() == NodeStatus.State.DOWN
+                    && Nodes.isDown(node)
                     && StandbyDuties.duty(node, task.getServiceId()) != null;
         });
     }

@@ -1,11 +1,11 @@
 package io.skep.control.shutdown;
 
 import io.skep.control.dependency.Dependency;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -48,7 +48,7 @@ final class StopOrder {
                 && task.getSpec().hasContainer()
                 && !TaskStates.isStopped(state, task)
                 && task.getDesiredState() != TaskState.READY
-                && (TaskStates.isDesired(task) || node.getStatus().getState() == NodeStatus.State.READY);
+                && (TaskStates.isDesired(task) || Nodes.isReady(node));
     }
 
     /** Includes indirect ones, because the service in between may be a finished job. */

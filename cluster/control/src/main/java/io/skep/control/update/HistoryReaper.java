@@ -3,6 +3,7 @@ package io.skep.control.update;
 import io.skep.apitypes.stack.CopyEndCode;
 import io.skep.common.NodeCondition;
 import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
@@ -12,7 +13,6 @@ import io.skep.store.Transaction;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StackSource;
 import io.skep.wire.StackUpdate;
@@ -63,7 +63,7 @@ final class HistoryReaper implements Loop {
 
     private void track(Node node) {
         // These two directories are reported only if they are on a disk of their own.
-        if (node.getStatus().getState() == NodeStatus.State.READY
+        if (Nodes.isReady(node)
                 && node.getDescription().getConditionsList().stream()
                         .anyMatch(condition -> condition.getType().equals(NodeCondition.Type.DISK_FULL.id())
                                 && !condition.getSubject().matches(".*/(swarm|containerd)"))) {

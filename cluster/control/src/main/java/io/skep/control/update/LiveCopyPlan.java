@@ -8,6 +8,7 @@ import io.skep.control.activity.ActivityConflict;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.LiveCopies;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.VolumeRecords;
@@ -15,7 +16,6 @@ import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangeServiceState;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
@@ -154,7 +154,7 @@ final class LiveCopyPlan {
     private @Nullable String obstacle(VolumeRecord volume, Activities activities) {
         Node owner = state.nodes().get(volume.getNodeId());
         String node = "node " + VolumeRecords.ownerName(state, volume);
-        if (owner == null || owner.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (owner == null || Nodes.isDown(owner)) {
             return node + " is down";
         } else if (NodeCapabilities.featureLevel(owner) < FeatureLevel.DATA_ACTIVITIES) {
             return node + " runs an older Skep; upgrade it";

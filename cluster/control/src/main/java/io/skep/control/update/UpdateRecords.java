@@ -2,6 +2,7 @@ package io.skep.control.update;
 
 import io.skep.control.follow.FollowedStacks;
 import io.skep.control.model.LiveCopies;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskLimit;
@@ -11,8 +12,6 @@ import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ScheduleStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
@@ -133,8 +132,7 @@ public final class UpdateRecords {
     }
 
     static boolean isLost(ClusterState state, NodeWork work) {
-        Node node = state.nodes().get(work.getNodeId());
-        return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
+        return Nodes.isLost(state, work.getNodeId());
     }
 
     static Map<String, Service> byName(List<Service> services) {

@@ -62,7 +62,7 @@ final class DutyPlan {
 
     /** A node that is away keeps its duties, because a new leader knows no node as ready at first. */
     List<StandbyDuty> of(Node node) {
-        return node.getStatus().getState() == NodeStatus.State.READY
+        return Nodes.isReady(node)
                 ? List.copyOf(byNode.getOrDefault(node.getId(), Map.of()).values())
                 : node.getStandbyDutiesList().stream()
                         .filter(duty -> serviceIds.contains(duty.getServiceId()))

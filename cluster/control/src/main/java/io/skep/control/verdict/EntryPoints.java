@@ -5,7 +5,6 @@ import io.skep.control.model.BoundPorts;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
-import io.skep.control.volume.Replicas;
 import io.skep.store.ClusterState;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Node;
@@ -31,7 +30,7 @@ final class EntryPoints {
         this.lost = lost;
         this.address = Lookups.requireCluster(state).getFloatingAddress();
         this.left = state.nodes().values().stream()
-                .filter(node -> !node.getId().equals(lost.getId()) && Replicas.isReady(state, node.getId()))
+                .filter(node -> !node.getId().equals(lost.getId()) && Nodes.isReady(state, node.getId()))
                 .toList();
         this.holders = left.stream()
                 .filter(node -> !address.isEmpty()

@@ -5,6 +5,7 @@ import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyCheck;
 import io.skep.control.model.ImageCopies;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.StandbyDuties;
 import io.skep.control.model.TaskStates;
@@ -82,7 +83,7 @@ final class LossTrial {
                 .filter(node -> node.getRole() == NodeRole.MANAGER)
                 .toList();
         return managers.stream()
-                        .filter(node -> !node.getId().equals(lostId) && Replicas.isReady(state, node.getId()))
+                        .filter(node -> !node.getId().equals(lostId) && Nodes.isReady(state, node.getId()))
                         .count()
                 > managers.size() / 2;
     }

@@ -12,7 +12,6 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StandbyDuties;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.volume.PeriodicCopies;
-import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.replica.Failover;
 import io.skep.control.volume.replica.PeriodicStatus;
@@ -57,7 +56,7 @@ public final class ProtectionFindings {
                         .thenComparing(VolumeRecord::getName))
                 .toList();
         for (VolumeRecord volume : copied) {
-            if (PeriodicCopies.isActive(volume) && Replicas.isLost(state, volume.getNodeId())) {
+            if (PeriodicCopies.isActive(volume) && Nodes.isLost(state, volume.getNodeId())) {
                 all.addFailover(volume);
             } else if (PeriodicCopies.isActive(volume)) {
                 all.addLapse(volume);
@@ -176,7 +175,7 @@ public final class ProtectionFindings {
                             "its data is on " + VolumeRecords.ownerName(state, volume) + ", away from its home " + home
                                     + ", whose files are not live",
                             new Hint(
-                                    (Replicas.isReady(
+                                    (Nodes.isReady(
                                                             state,
                                                             volume.getPeriodic().getHomeId())
                                                     ? ""
@@ -301,7 +300,7 @@ public final class ProtectionFindings {
                     ? null
                     : state.services().get(id);
             if (service != null
-                    && Replicas.isReady(state, node.getId())
+                    && Nodes.isReady(state, node.getId())
                     && !StandbyDuties.problem(node, service).isEmpty()
                     && !hasOtherSpare(service)) {
                 String name = DisplayFormat.name(node);

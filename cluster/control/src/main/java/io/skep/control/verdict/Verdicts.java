@@ -9,9 +9,9 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.control.model.BoundPorts;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.PeriodicCopies;
-import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -64,7 +64,7 @@ public final class Verdicts {
         this.now = now;
         this.advice = new ProtectionAdvice(state);
         this.managerIds = state.nodes().values().stream()
-                .filter(node -> node.getRole() == NodeRole.MANAGER && Replicas.isReady(state, node.getId()))
+                .filter(node -> node.getRole() == NodeRole.MANAGER && Nodes.isReady(state, node.getId()))
                 .map(Node::getId)
                 .toList();
         // A reason may name any node, and another app's service.

@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -39,7 +40,7 @@ public final class ReplicaObstacles {
                     "either replica of " + subject + " may be newer than the restored cluster state knows",
                     new Hint("wait until both nodes have reconnected", ""),
                     new Hint("choose the replica to use", "skep volume adopt " + volume.getName() + " --node NODE"));
-        } else if (!Replicas.isLost(state, volume.getNodeId()) && !pair.getPrimaryUnavailable()) {
+        } else if (!Nodes.isLost(state, volume.getNodeId()) && !pair.getPrimaryUnavailable()) {
             return null;
         }
         List<Hint> choices = new ArrayList<>(List.of(new Hint("wait for the node", "")));

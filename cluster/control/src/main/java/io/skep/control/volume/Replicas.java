@@ -10,7 +10,6 @@ import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
@@ -121,16 +120,6 @@ public final class Replicas {
             return "runs a Skep version without replication";
         }
         return Nodes.withoutExecutor(node).isEmpty() ? null : "has no container engine";
-    }
-
-    public static boolean isReady(ClusterState state, String nodeId) {
-        Node node = state.nodes().get(nodeId);
-        return node != null && node.getStatus().getState() == NodeStatus.State.READY;
-    }
-
-    public static boolean isLost(ClusterState state, String nodeId) {
-        Node node = state.nodes().get(nodeId);
-        return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
     }
 
     public static VolumeRecord with(VolumeRecord volume, Consumer<ReplicaPair.Builder> change) {

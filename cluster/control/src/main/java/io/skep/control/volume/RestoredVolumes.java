@@ -2,10 +2,10 @@ package io.skep.control.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.RestoredGenerations;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
@@ -93,7 +93,7 @@ public final class RestoredVolumes {
     }
 
     private static boolean isAwaited(Node node) {
-        return node.getVolumesUnreported() && node.getStatus().getState() != NodeStatus.State.DOWN;
+        return node.getVolumesUnreported() && !Nodes.isDown(node);
     }
 
     /** Returns why no task may start on a restored volume, or null. */

@@ -2,13 +2,13 @@ package io.skep.control.volume;
 
 import io.skep.control.activity.Activities;
 import io.skep.control.model.Loop;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeReport;
@@ -54,12 +54,8 @@ public final class StaleCopyReaper implements Loop {
         if (event.after() instanceof VolumeRecord volume) {
             track(volume);
         } else if (event.after() instanceof Node after && event.before() instanceof Node before) {
-            changed |= isReady(after) && !isReady(before);
+            changed |= Nodes.isReady(after) && !Nodes.isReady(before);
         }
-    }
-
-    private static boolean isReady(@Nullable Node node) {
-        return node != null && node.getStatus().getState() == NodeStatus.State.READY;
     }
 
     @Override
@@ -81,7 +77,7 @@ public final class StaleCopyReaper implements Loop {
                     && !VolumeRecords.isMoving(volume)
                     && !PeriodicCopies.set(volume).hasTakeover()
                     && (SetAsideRecords.hasExpired(volume)
-                            || isReady(transaction.state().nodes().get(volume.getNodeId())))) {
+                            || Nodes.isReady(transaction.state(), volume.getNodeId()))) {
                 expire(transaction, now, volume);
             }
         }
@@ -93,7 +89,7 @@ public final class StaleCopyReaper implements Loop {
             Instant expiry = ProtoTimes.instant(copy.getExpiresAt());
             if (isDue(now, expiry)
                     && copy.hasExpiresAt()
-                    && isReady(transaction.state().nodes().get(copy.getNodeId()))) {
+                    && Nodes.isReady(transaction.state(), copy.getNodeId())) {
                 copy.setDeleting(true);
             }
         }

@@ -3,6 +3,7 @@ package io.skep.control.volume;
 import io.skep.common.OldDataAdvice;
 import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -12,7 +13,6 @@ import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
@@ -171,7 +171,7 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
                     + " can move together; remove some of these services or mounts first";
         }
         Node source = state.nodes().get(sourceId);
-        if (source == null || source.getStatus().getState() != NodeStatus.State.READY) {
+        if (source == null || !Nodes.isReady(source)) {
             return "its node " + VolumeRecords.ownerName(state, volumes.getFirst())
                     + (source == null
                             ? " was removed from the swarm; join that host again"
@@ -202,10 +202,10 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         String unsupported = unsupported(target);
         if (unsupported != null) {
             return "it " + unsupported;
-        } else if (target.getStatus().getState() != NodeStatus.State.READY) {
+        } else if (!Nodes.isReady(target)) {
             return "it is down; wait for it, or choose another node";
         } else if (target.getSpec().getAvailability() != Availability.ACTIVE) {
-            return "it is " + (isDrained(target) ? "drained" : "paused") + "; activate it, or choose another node";
+            return "it is " + (Nodes.isDrained(target) ? "drained" : "paused") + "; activate it, or choose another node";
         }
         for (VolumeRecord volume : volumes) {
             if (Replicas.isReplicated(volume)) {
@@ -254,17 +254,13 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
                 : null;
     }
 
-    public static boolean isDrained(@Nullable Node node) {
-        return node != null && node.getSpec().getAvailability() == Availability.DRAIN;
-    }
-
     /** Writes a new move into the records. */
     public void start(Transaction transaction, Instant now, VolumeMove.Builder move) {
         if (hasHostPath()) {
             // An older leader would let the source's directory expire. obstacle() has checked the managers.
             var _ = NodeCapabilities.useLevel(transaction, FeatureLevel.DATA_ACTIVITIES);
         }
-        boolean draining = isDrained(transaction.state().nodes().get(sourceId));
+        boolean draining = Nodes.isDrained(transaction.state().nodes().get(sourceId));
         // Tasks that a drain has stopped do not start there again.
         boolean tasksStay = !draining
                 || tasks.stream().anyMatch(task -> task.getNodeId().equals(sourceId))

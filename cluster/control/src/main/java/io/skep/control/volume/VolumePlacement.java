@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
@@ -13,7 +14,6 @@ import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeRecord;
@@ -108,7 +108,7 @@ public final class VolumePlacement {
     /** Returns whether the task runs on the drained owner of its volumes until they have moved. */
     public boolean staysOnDrainedOwner() {
         return task.getNodeId().isEmpty()
-                && VolumeGroup.isDrained(state.nodes().get(ownerId()))
+                && Nodes.isDrained(state.nodes().get(ownerId()))
                 && volumes.stream().anyMatch(TaskStates::keepsTasksDespiteDrain);
     }
 
@@ -198,7 +198,7 @@ public final class VolumePlacement {
                                     "join that host again and use its copy",
                                     "skep volume adopt " + name + " --node NODE")));
         }
-        if (owner.getStatus().getState() != NodeStatus.State.READY) {
+        if (!Nodes.isReady(owner)) {
             return new VolumeObstacle(
                     WaitingReason.VOLUME_NODE,
                     pinned(volume) + ", which is down",

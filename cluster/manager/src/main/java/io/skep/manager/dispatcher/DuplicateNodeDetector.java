@@ -4,6 +4,7 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.skep.common.NodeCondition;
+import io.skep.control.model.Nodes;
 import io.skep.manager.leader.CommandRouter;
 import io.skep.manager.rpc.AsyncResponses;
 import io.skep.manager.rpc.ConnectionLiveness;
@@ -11,7 +12,6 @@ import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.manager.rpc.RpcCaller;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ProbeSessionRequest;
 import io.skep.wire.ProbeSessionResponse;
 import io.skep.wire.SessionsGrpc;
@@ -83,7 +83,7 @@ public final class DuplicateNodeDetector extends SessionsGrpc.SessionsImplBase {
                 .setNodeId(caller.nodeId())
                 .setSessionId(sessionId)
                 .build();
-        CompletableFuture<ProbeSessionResponse> found = node.getStatus().getState() == NodeStatus.State.DOWN
+        CompletableFuture<ProbeSessionResponse> found = Nodes.isDown(node)
                 ? CompletableFuture.completedFuture(ABSENT)
                 // Without a leader the managers' addresses may be outdated, and calling one replaces Raft's connection.
                 : router.read().thenCompose(state -> probeAll(request));
@@ -119,7 +119,7 @@ public final class DuplicateNodeDetector extends SessionsGrpc.SessionsImplBase {
         if (alone
                 && newProcess
                 && now - startNanos < HOLD.toNanos()
-                && node.getStatus().getState() != NodeStatus.State.DOWN
+                && !Nodes.isDown(node)
                 && !node.getId().equals(ports.consensus().selfId())) {
             throw Status.UNAVAILABLE
                     .withDescription("the manager has just started and is briefly waiting for node " + node.getId()

@@ -3,6 +3,7 @@ package io.skep.manager.dispatcher;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -10,7 +11,6 @@ import io.skep.store.Kind;
 import io.skep.wire.ClusterNames;
 import io.skep.wire.Node;
 import io.skep.wire.NodeDescription;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -139,7 +139,7 @@ final class LanDnsNames {
         return ClusterNames.Node.newBuilder()
                 .setName(description.getHostname())
                 .addAllAddresses(addresses)
-                .setReady(node.getStatus().getState() == NodeStatus.State.READY)
+                .setReady(Nodes.isReady(node))
                 .setPublishesPorts(!description.getEngine().containsLabels(SkepLabel.WITHOUT_EXECUTOR.key()))
                 .setAnswersNames(description.getAnswersNames())
                 .build();

@@ -1,12 +1,12 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.control.model.Nodes;
 import io.skep.manager.leader.CommandRouter;
 import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.store.Consensus.Leadership;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ReportSessions;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -112,7 +112,7 @@ public final class ManagerFailureDetector implements AutoCloseable {
 
     private boolean isNotMarkedDown(String nodeId) {
         Node node = ports.store().state().nodes().get(nodeId);
-        return node != null && node.getStatus().getState() != NodeStatus.State.DOWN;
+        return !Nodes.isLost(node);
     }
 
     private void scheduleCheck(Duration delay) {

@@ -7,6 +7,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.Nodes;
 import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -16,7 +17,6 @@ import io.skep.wire.LogMessage;
 import io.skep.wire.LogRelayGrpc;
 import io.skep.wire.LogSelector;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.SubscribeLogsMessage;
 import io.skep.wire.SubscriptionMessage;
 import io.skep.wire.Task;
@@ -231,7 +231,7 @@ public final class ClusterLogReader implements AutoCloseable {
         ClusterState state = ports.store().state();
         Predicate<String> reconnecting = nodeId -> {
             Node node = state.nodes().get(nodeId);
-            return missing.contains(nodeId) && node != null && node.getStatus().getState() != NodeStatus.State.DOWN;
+            return missing.contains(nodeId) && node != null && !Nodes.isDown(node);
         };
         return LogSelector.newBuilder()
                 .addAllNodeIds(subscription.getSelector().getNodeIdsList().stream()

@@ -11,6 +11,7 @@ import io.skep.control.model.ImageCopies;
 import io.skep.control.model.ImageKeepers;
 import io.skep.control.model.ImagesInUse;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.manager.rpc.Causes;
 import io.skep.manager.rpc.RpcCaller;
@@ -26,7 +27,6 @@ import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallHeader;
 import io.skep.wire.NodeRequest;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ReadImageRequest;
 import io.skep.wire.TakeTurnRequest;
 import java.net.URLEncoder;
@@ -361,7 +361,7 @@ public final class BlobRelay extends ClusterImagesGrpc.ClusterImagesImplBase {
             }
         }
         List<String> asked = state.get().nodes().values().stream()
-                .filter(node -> node.getStatus().getState() == NodeStatus.State.READY && NodeCapabilities.isSkep(node))
+                .filter(node -> Nodes.isReady(node) && NodeCapabilities.isSkep(node))
                 // Managers first, because images are usually built there.
                 .sorted(Comparator.comparing((Node node) -> !isManager(node.getId())))
                 .limit(NODES_MAX)

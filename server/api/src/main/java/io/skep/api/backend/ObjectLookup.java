@@ -2,10 +2,10 @@ package io.skep.api.backend;
 
 import com.google.protobuf.Message;
 import io.skep.api.http.ApiException;
+import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ public final class ObjectLookup {
         List<Node> ready = list(
                 state,
                 Kind.NODE,
-                node -> nodeName(node).equals(input) && node.getStatus().getState() == NodeStatus.State.READY);
+                node -> nodeName(node).equals(input) && Nodes.isReady(node));
         return ready.size() == 1 && state.nodes().get(input) == null ? ready.getFirst() : find(state, Kind.NODE, input);
     }
 
@@ -59,7 +59,7 @@ public final class ObjectLookup {
         List<Node> down = list(
                 state,
                 Kind.NODE,
-                node -> nodeName(node).equals(input) && node.getStatus().getState() == NodeStatus.State.DOWN);
+                node -> nodeName(node).equals(input) && Nodes.isDown(node));
         return down.size() == 1 && state.nodes().get(input) == null ? down.getFirst() : find(state, Kind.NODE, input);
     }
 

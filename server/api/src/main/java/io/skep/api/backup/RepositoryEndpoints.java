@@ -33,6 +33,7 @@ import io.skep.backup.run.RepositoryCheck;
 import io.skep.backup.run.RepositorySetup;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.volume.BackupRecords;
 import io.skep.control.volume.RestoreTarget;
@@ -46,7 +47,6 @@ import io.skep.wire.BackupSettings;
 import io.skep.wire.BackupVerdict;
 import io.skep.wire.ClusterBackups;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.UpdateBackups;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeRecord;
@@ -385,7 +385,7 @@ public final class RepositoryEndpoints {
         }
         VolumeRecord volume = state.volumes().get(name);
         Node owner = volume == null ? null : state.nodes().get(volume.getNodeId());
-        if (owner == null || owner.getStatus().getState() != NodeStatus.State.READY) {
+        if (owner == null || !Nodes.isReady(owner)) {
             throw new ApiException(400, "volume " + name + " has no owner that is ready; choose a node with --to");
         }
         return owner;

@@ -2,6 +2,7 @@ package io.skep.api.logs;
 
 import io.skep.common.Times;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.engine.log.LogFilter;
 import io.skep.engine.record.LogQuery;
 import io.skep.engine.record.LogSeries;
@@ -14,7 +15,6 @@ import io.skep.wire.LogSelector;
 import io.skep.wire.LogStream;
 import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
@@ -166,7 +166,7 @@ final class BrokeredLogs implements StoredLines, AutoCloseable {
     }
 
     private void collect(Node node, List<String> taskIds) throws InterruptedException {
-        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (Nodes.isDown(node)) {
             warnings.accept(access.incomplete(node, "it is down"));
             return;
         }

@@ -4,6 +4,7 @@ import io.skep.apitypes.log.LogCalls;
 import io.skep.common.Times;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;
 import io.skep.manager.ClusterAccess;
@@ -12,7 +13,6 @@ import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
-import io.skep.wire.NodeStatus;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -49,7 +49,7 @@ final class NodeLogStream implements StoredLines, AutoCloseable {
 
     /** Sends the query, and waits until the node has listed its series. */
     void open(ClusterAccess cluster, LogQuery query) throws InterruptedException {
-        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (Nodes.isDown(node)) {
             fail("it is down");
             return;
         }

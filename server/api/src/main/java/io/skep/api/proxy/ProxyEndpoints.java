@@ -16,12 +16,12 @@ import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.FindingSubjects;
 import io.skep.control.explain.ProxyStatus;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.UpdateProxy;
@@ -117,7 +117,7 @@ public final class ProxyEndpoints {
         ProxyStatus status = new ProxyStatus(state, visible, cluster.now());
         List<Node> nodes = visible.nodes().values().stream()
                 .filter(node -> settings.getEnabled()
-                        && node.getStatus().getState() == NodeStatus.State.READY
+                        && Nodes.isReady(node)
                         && NodeCapabilities.runsProxy(node))
                 .sorted(Comparator.comparing(DisplayFormat::name))
                 .toList();

@@ -5,6 +5,7 @@ import io.skep.api.backend.ObjectLookup;
 import io.skep.builder.buildkit.remote.BuildNodes;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.image.oci.OciPlatform;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
@@ -15,7 +16,6 @@ import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeCallHeader;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.NodeSpec;
-import io.skep.wire.NodeStatus;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
@@ -68,7 +68,7 @@ public final class ClusterBuildNodes implements BuildNodes {
         String own = self.status().nodeId();
         return state.nodes().values().stream()
                 .filter(node -> !node.getId().equals(own)
-                        && node.getStatus().getState() == NodeStatus.State.READY
+                        && Nodes.isReady(node)
                         && node.getSpec().getAvailability() == NodeSpec.Availability.ACTIVE
                         && NodeCapabilities.isSkep(node));
     }

@@ -14,12 +14,12 @@ import io.skep.api.json.ContainerJson;
 import io.skep.common.ApiVersion;
 import io.skep.common.JsonTree;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -171,7 +171,7 @@ public final class SwarmContainerList {
     }
 
     private Callable<NodeResult> question(ClusterAccess cluster, Node node, String query, ApiVersion version) {
-        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (Nodes.isDown(node)) {
             return () -> new NodeResult(null, "node " + ObjectLookup.nodeName(node) + " is down");
         }
         if (!NodeCapabilities.isSkep(node)) {

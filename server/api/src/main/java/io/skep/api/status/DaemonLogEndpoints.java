@@ -9,11 +9,11 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.apitypes.log.LogRoutes;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.linux.DaemonLog;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import java.io.IOException;
 import java.util.Map;
 
@@ -57,7 +57,7 @@ public final class DaemonLogEndpoints {
         if (!NodeCapabilities.isSkep(node)) {
             throw unavailable(node, "it runs Docker Engine");
         }
-        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (Nodes.isDown(node)) {
             throw unavailable(node, "it is down");
         }
         if (NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {

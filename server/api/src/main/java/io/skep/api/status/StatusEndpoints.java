@@ -35,7 +35,6 @@ import io.skep.store.Consensus.Member;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import java.time.Duration;
 import java.time.Instant;
@@ -208,7 +207,7 @@ public final class StatusEndpoints {
         findings.replaceAll(new RecentDeployments(state, visible, now)::addTo);
         findings.replaceAll(finding -> finding.withHints(hint -> callerHints.apply(state, hint)));
         long ready = nodes.stream()
-                .filter(each -> isReady(each) && Nodes.blockingCondition(each) == null)
+                .filter(each -> Nodes.isReady(each) && Nodes.blockingCondition(each) == null)
                 .count();
         long stopped =
                 visible.services().values().stream().filter(Service::getStopped).count();
@@ -255,7 +254,7 @@ public final class StatusEndpoints {
                     .ifPresent(findings::add);
         }
         for (Node other : visible.nodes().values()) {
-            if (isReady(other) && !(administrator && other.getId().equals(selfId))) {
+            if (Nodes.isReady(other) && !(administrator && other.getId().equals(selfId))) {
                 findings.addAll(ClusterFindings.conditions(
                         FindingSubjects.of(other), ClusterConditions.of(visible, other).stream()));
             }
@@ -270,10 +269,6 @@ public final class StatusEndpoints {
         String id = node.status().nodeId();
         Node own = state.nodes().get(id);
         return own == null ? new Subject("node", id, hostname) : FindingSubjects.of(own);
-    }
-
-    private static boolean isReady(Node node) {
-        return node.getStatus().getState() == NodeStatus.State.READY;
     }
 
     private Stream<NodeConditionReport> ownConditions() {

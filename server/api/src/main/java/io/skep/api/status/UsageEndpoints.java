@@ -9,13 +9,13 @@ import io.skep.apitypes.usage.UsageReport;
 import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.control.explain.QuorumStatus;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.NodeUsage;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -137,7 +137,7 @@ public final class UsageEndpoints {
     }
 
     private static @Nullable String obstacle(Node node) {
-        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (Nodes.isDown(node)) {
             return "is down";
         }
         if (!NodeCapabilities.isSkep(node)) {

@@ -26,7 +26,6 @@ import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodePolicy;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Rebalance;
 import io.skep.wire.Service;
 import io.skep.wire.UpdateBalance;
@@ -170,7 +169,7 @@ public final class BalanceEndpoints {
         ClusterState state = read();
         List<Node> nodes = reference.isEmpty()
                 ? state.nodes().values().stream()
-                        .filter(node -> node.getStatus().getState() != NodeStatus.State.DOWN)
+                        .filter(node -> !Nodes.isDown(node))
                         .sorted(Comparator.comparing(DisplayFormat::name))
                         .toList()
                 : List.of(ObjectLookup.find(state, Kind.NODE, reference));

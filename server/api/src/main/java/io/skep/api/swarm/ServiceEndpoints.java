@@ -25,6 +25,7 @@ import io.skep.control.exposure.ExposureWarnings;
 import io.skep.control.image.WatchedService;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.HostOptionResolver;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.proxy.ProxyResolver;
 import io.skep.control.volume.KeptImageVolumes;
@@ -36,8 +37,6 @@ import io.skep.wire.ChangeServiceState;
 import io.skep.wire.CommandResult;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.CreateServiceRequest;
-import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.RemoveServiceRequest;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -166,8 +165,7 @@ public final class ServiceEndpoints {
     }
 
     private static boolean isLost(ClusterState state, Task task) {
-        Node node = state.nodes().get(task.getNodeId());
-        return node == null || node.getStatus().getState() == NodeStatus.State.DOWN;
+        return Nodes.isLost(state, task.getNodeId());
     }
 
     private Reply inspect(Call call) {

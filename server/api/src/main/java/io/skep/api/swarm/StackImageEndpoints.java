@@ -30,7 +30,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -227,7 +226,7 @@ public final class StackImageEndpoints {
     private static Stream<Node> readyNodes(ClusterState state) {
         return state.nodes().values().stream()
                 .filter(node -> NodeCapabilities.isSkep(node)
-                        && node.getStatus().getState() == NodeStatus.State.READY
+                        && Nodes.isReady(node)
                         && Nodes.withoutExecutor(node).isEmpty())
                 .sorted(Comparator.comparing((Node node) -> DisplayFormat.name(node)));
     }

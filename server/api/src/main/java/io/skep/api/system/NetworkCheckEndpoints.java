@@ -11,6 +11,7 @@ import io.skep.apitypes.status.NetworkCheckReport.DifferenceCode;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.NodeCondition;
 import io.skep.common.Subnet;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.network.kernel.NetworkDiff.Difference;
@@ -18,7 +19,6 @@ import io.skep.network.overlay.AllocatedAddress;
 import io.skep.store.ClusterState;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.io.IOException;
@@ -142,7 +142,7 @@ public final class NetworkCheckEndpoints {
             boolean runs = TaskStates.isServing(task)
                     && task.getDesiredState() == TaskState.RUNNING
                     && node != null
-                    && node.getStatus().getState() == NodeStatus.State.READY;
+                    && Nodes.isReady(node);
             String service = task.getServiceAnnotations().getName();
             String name = service.isEmpty()
                     ? "a container on "

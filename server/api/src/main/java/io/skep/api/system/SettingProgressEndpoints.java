@@ -18,6 +18,7 @@ import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.login.AppLogins;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.proxy.RouteTable;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ClusterSetting;
@@ -29,7 +30,6 @@ import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -185,7 +185,7 @@ public final class SettingProgressEndpoints {
         if (node == null || (node.hasDescription() && !NodeCapabilities.isSkep(node))) {
             return Progress.IN_EFFECT;
         }
-        if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+        if (Nodes.isDown(node)) {
             return DOWN;
         }
         if (node.hasDescription() && NodeCapabilities.featureLevel(node) < FeatureLevel.APPLICATIONS) {

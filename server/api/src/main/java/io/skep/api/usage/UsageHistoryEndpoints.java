@@ -15,13 +15,13 @@ import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.UsageBlock;
 import io.skep.wire.UsageMetric;
 import io.skep.wire.UsageSeries;
@@ -159,7 +159,7 @@ public final class UsageHistoryEndpoints {
             return "runs Docker Engine, which keeps no usage history";
         } else if (NodeCapabilities.featureLevel(node) < FeatureLevel.OBSERVED_APPS) {
             return "runs an older Skep version, which keeps no usage history";
-        } else if (node.getStatus().getState() == NodeStatus.State.DOWN) {
+        } else if (Nodes.isDown(node)) {
             return "is down, so its usage is missing";
         }
         totals.add(node, UsageBlock.parseFrom(NodeRequests.send(cluster, node, "GET", uri, ByteString.EMPTY)));

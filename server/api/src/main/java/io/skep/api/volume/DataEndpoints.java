@@ -15,8 +15,8 @@ import io.skep.common.files.ShippedFiles;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.ConvertedBinds;
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.DataRecords;
-import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -150,7 +150,7 @@ final class DataEndpoints {
             if (volume.getHostPath().equals(path)
                     && volume.hasPeriodicWish()
                     && !used.contains(volume.getName())
-                    && Replicas.isReady(state, volume.getNodeId())) {
+                    && Nodes.isReady(state, volume.getNodeId())) {
                 var _ = VolumeRemoval.run(clusterProvider, volume.getName(), new RemovedData.VolumeQuery("", false));
             }
         }

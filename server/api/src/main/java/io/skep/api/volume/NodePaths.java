@@ -7,6 +7,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.engine.volume.HostDisk;
 import io.skep.engine.volume.HostPath;
 import io.skep.engine.volume.StorageProbe;
@@ -14,7 +15,6 @@ import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.VolumeSurvey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -49,7 +49,7 @@ final class NodePaths {
         VolumeSurvey question = asked.build();
         return answers(nodes.stream()
                 .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS
-                        && node.getStatus().getState() != NodeStatus.State.DOWN)
+                        && !Nodes.isDown(node))
                 .map(node -> call(cluster, node, question))
                 .toList());
     }

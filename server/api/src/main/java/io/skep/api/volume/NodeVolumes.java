@@ -12,6 +12,7 @@ import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
 import io.skep.store.FeatureLevel;
@@ -21,7 +22,6 @@ import io.skep.wire.LocalVolumes;
 import io.skep.wire.Node;
 import io.skep.wire.NodeAnswer;
 import io.skep.wire.NodeRequest;
-import io.skep.wire.NodeStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -75,7 +75,7 @@ final class NodeVolumes {
         if (NodeCapabilities.featureLevel(node) < FeatureLevel.VOLUMES) {
             return name + " runs an older Skep version, whose volumes managers cannot reach";
         }
-        return node.getStatus().getState() == NodeStatus.State.DOWN ? name + " is down" : null;
+        return Nodes.isDown(node) ? name + " is down" : null;
     }
 
     /**

@@ -4,8 +4,8 @@ import io.skep.apitypes.volume.PeriodicDetails;
 import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.common.Times;
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.PeriodicCopies;
-import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.replica.PeriodicStatus;
 import io.skep.store.ClusterState;
@@ -69,7 +69,7 @@ final class PeriodicJson {
     }
 
     static VolumeDetails.CopyStatus standbyStatus(ClusterState state, VolumeRecord volume) {
-        if (!Replicas.isReady(state, PeriodicCopies.standbyId(volume))
+        if (!Nodes.isReady(state, PeriodicCopies.standbyId(volume))
                 || !PeriodicCopies.set(volume).getError().isEmpty()
                 || PeriodicCopies.isOfEarlierData(volume)) {
             return VolumeDetails.CopyStatus.OUTDATED;

@@ -198,8 +198,8 @@ final class ProtectionReport {
         boolean stalled = undecided
                 ? !new MethodChoice(ProtectionSettings.Method.AUTO, reason).isPending()
                 : hasFailed(volume)
-                        || !Replicas.isReady(state, volume.getNodeId())
-                        || (enabled && (standby == null || !Replicas.isReady(state, standby.getId())));
+                        || !Nodes.isReady(state, volume.getNodeId())
+                        || (enabled && (standby == null || !Nodes.isReady(state, standby.getId())));
         return new ProtectionDetails.Data(
                 volume.getName(),
                 volume.getHostPath(),

@@ -5,6 +5,7 @@ import io.skep.api.http.ApiException;
 import io.skep.api.http.Router;
 import io.skep.apitypes.volume.StackProtectionRoutes;
 import io.skep.apitypes.volume.StackTakeover;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.protect.ProtectionCommands;
 import io.skep.control.protect.ProtectionScope;
@@ -86,7 +87,7 @@ final class StackTakeoverEndpoints {
     private static List<List<VolumeRecord>> failing(ClusterState state, String stack) {
         List<VolumeRecord> all = volumes(state, stack);
         List<VolumeRecord> lost = all.stream()
-                .filter(volume -> !volume.getNodeId().isEmpty() && !Replicas.isReady(state, volume.getNodeId()))
+                .filter(volume -> !volume.getNodeId().isEmpty() && !Nodes.isReady(state, volume.getNodeId()))
                 .toList();
         List<List<VolumeRecord>> sets = lost.isEmpty()
                 ? sets(

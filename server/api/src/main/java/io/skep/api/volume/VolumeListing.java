@@ -10,6 +10,7 @@ import io.skep.common.Times;
 import io.skep.common.files.ShippedFiles;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.activity.RecordedActivities;
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.PeriodicCopies;
@@ -24,7 +25,6 @@ import io.skep.wire.CompleteCopy;
 import io.skep.wire.DataRecord;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.Node;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.Service;
 import io.skep.wire.VolumeRecord;
@@ -341,7 +341,7 @@ final class VolumeListing {
 
     private CopyStatus ownerStatus(VolumeRecord volume) {
         Inventory inventory = inventories.get(volume.getNodeId());
-        if (inventory == null || inventory.node().getStatus().getState() == NodeStatus.State.DOWN) {
+        if (inventory == null || Nodes.isDown(inventory.node())) {
             return CopyStatus.UNAVAILABLE;
         }
         if (volume.getKind() == VolumeRecord.Kind.PINNED

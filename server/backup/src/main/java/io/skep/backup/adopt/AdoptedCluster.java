@@ -2,6 +2,7 @@ package io.skep.backup.adopt;
 
 import io.skep.common.Times;
 import io.skep.common.label.SkepLabel;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -37,7 +38,7 @@ public final class AdoptedCluster {
         Transaction transaction = new Transaction(docker, now);
         for (Node node : docker.nodes().values()) {
             Node.Builder adopted = node.toBuilder().clearManagerStatus();
-            if (node.getStatus().getState() != NodeStatus.State.DOWN) {
+            if (!Nodes.isDown(node)) {
                 adopted.getStatusBuilder()
                         .setState(NodeStatus.State.UNKNOWN)
                         .setMessage("not reconnected since the adoption");

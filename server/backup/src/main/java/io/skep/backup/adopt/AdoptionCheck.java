@@ -11,6 +11,7 @@ import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.StateBackup;
 import io.skep.certs.CredentialException;
 import io.skep.control.allocator.NetworkAllocator;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -20,7 +21,6 @@ import io.skep.wire.Mount;
 import io.skep.wire.Network;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.RestartPolicy.RestartCondition;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
@@ -97,7 +97,7 @@ public final class AdoptionCheck {
     }
 
     private void checkNode(Node node) {
-        if (node.getStatus().getState() == NodeStatus.State.READY) {
+        if (Nodes.isReady(node)) {
             return;
         }
         String name = DisplayFormat.name(node);

@@ -6,6 +6,7 @@ import io.skep.common.label.ShutdownRecord;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.activity.ActivityLeases;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.Shutdowns;
 import io.skep.control.update.UpdateRecords;
 import io.skep.control.volume.RestoredVolumes;
@@ -94,6 +95,6 @@ public final class RestoredCluster {
         return workerTimeout.isPositive()
                 && node.getRole() == NodeRole.WORKER
                 && node.hasDescription()
-                && node.getStatus().getState() != NodeStatus.State.DOWN;
+                && !Nodes.isDown(node);
     }
 }

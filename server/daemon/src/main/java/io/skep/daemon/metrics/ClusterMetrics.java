@@ -9,6 +9,7 @@ import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.ServiceHealth;
 import io.skep.control.explain.SwarmCertificate;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.Replicas;
 import io.skep.manager.ClusterAccess;
@@ -191,20 +192,16 @@ final class ClusterMetrics {
                     labels(node)
                             .and("role", node.getRole())
                             .and("availability", node.getSpec().getAvailability()),
-                    isReady(node));
+                    Nodes.isReady(node));
         }
         out.gauge("skep_node_conditions", "Conditions of each ready node by type; absent if there are none");
         for (Node node : state.nodes().values()) {
-            if (isReady(node)) {
+            if (Nodes.isReady(node)) {
                 Map<String, Integer> counts = new TreeMap<>();
                 ClusterConditions.of(state, node).forEach(each -> counts.merge(each.getType(), 1, Integer::sum));
                 counts.forEach((type, count) -> out.add(labels(node).and("type", type), count));
             }
         }
-    }
-
-    private static boolean isReady(Node node) {
-        return node.getStatus().getState() == NodeStatus.State.READY;
     }
 
     private void writeCertificates() {

@@ -2,6 +2,7 @@ package io.skep.registry.files;
 
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
@@ -10,7 +11,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRequest;
 import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -148,7 +148,7 @@ public final class FileTreePeers {
     private List<Node> workers(ClusterState state) {
         return supporting(state.nodes().values().stream())
                 .filter(node ->
-                        node.getRole() == NodeRole.WORKER && node.getStatus().getState() == NodeStatus.State.READY)
+                        node.getRole() == NodeRole.WORKER && Nodes.isReady(node))
                 .sorted(Comparator.comparingLong(
                         node -> -node.getMeta().getVersion().getIndex()))
                 .limit(WORKERS_MAX)

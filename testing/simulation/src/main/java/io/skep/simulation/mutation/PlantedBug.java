@@ -135,7 +135,7 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "an old copy expires while the volume's owner is down",
                     "volume records",
                     "control/StaleCopyReaper",
-                    "|| isReady(transaction.state().nodes().get(volume.getNodeId()))",
+                    "|| Nodes.isReady(transaction.state(), volume.getNodeId())",
                     "|| true"),
             new PlantedBug(
                     "the node policy removes the owner of a volume",
@@ -190,7 +190,7 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "failure detection",
                     "control/NodeLiveness",
                     "} else if (hasRegistered(node)) {",
-                    "} else if (node.getStatus().getState() == NodeStatus.State.READY) {"),
+                    "} else if (Nodes.isReady(node)) {"),
             new PlantedBug(
                     "a new leader ignores the loss of a node during its first grace period",
                     "failure detection",

@@ -1,5 +1,6 @@
 package io.skep.control.volume.move;
 
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.MoveTargetCheck;
@@ -46,7 +47,7 @@ public final class Switchover {
         if (state.getPhase() == Phase.WAITING) {
             VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);
             String rejection =
-                    Replicas.isReady(cluster, target.getId()) ? rejection(cluster, group, target, check) : null;
+                    Nodes.isReady(cluster, target.getId()) ? rejection(cluster, group, target, check) : null;
             if (group.volumes().size() != volumes.size() || !hasWholeSets(volumes, state)) {
                 move.end(Phase.FAILED, "a task got another pinned volume during the move; start the move again");
             } else if (rejection != null) {

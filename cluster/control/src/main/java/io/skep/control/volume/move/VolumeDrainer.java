@@ -64,14 +64,14 @@ public final class VolumeDrainer implements Loop {
     public VolumeDrainer(ClusterState state, IdSource ids, MoveTargetCheck check) {
         this.ids = ids;
         this.check = check;
-        state.nodes().values().stream().filter(VolumeGroup::isDrained).forEach(node -> drained.add(node.getId()));
+        state.nodes().values().stream().filter(Nodes::isDrained).forEach(node -> drained.add(node.getId()));
     }
 
     @Override
     public void observe(Event<?> event, ClusterState state) {
         Event<Node> node = event.as(Kind.NODE);
         if (node != null) {
-            urgent |= VolumeGroup.isDrained(node.after()) ? drained.add(node.id()) : drained.remove(node.id());
+            urgent |= Nodes.isDrained(node.after()) ? drained.add(node.id()) : drained.remove(node.id());
         }
         // A drain's move may end after the drain, for example when its node is removed.
         stale |= event.after() instanceof VolumeRecord volume && hasOutlivedItsDrain(volume);

@@ -16,7 +16,6 @@ import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeMove.Phase;
 import io.skep.wire.VolumeRecord;
@@ -120,8 +119,8 @@ public final class VolumeMover implements Loop {
                     Phase.FAILED, "the " + (source == null ? "source" : "target") + " node was removed from the swarm");
             return;
         }
-        Node down = isDown(source) ? source : isDown(target) ? target : null;
-        if (state.getDraining() != VolumeGroup.isDrained(source)) {
+        Node down = Nodes.isDown(source) ? source : Nodes.isDown(target) ? target : null;
+        if (state.getDraining() != Nodes.isDrained(source)) {
             move.update(state.toBuilder()
                     .setDraining(!state.getDraining())
                     .setTasksStay(state.getTasksStay() || state.getDraining()));
@@ -133,7 +132,7 @@ public final class VolumeMover implements Loop {
                     state.getSwitchover()
                             ? "the volume failed over, or was restored, released or removed during the move"
                             : "the volume was restored, renamed, released or removed during the move");
-        } else if (VolumeGroup.isDrained(target)) {
+        } else if (Nodes.isDrained(target)) {
             move.end(Phase.FAILED, "node " + DisplayFormat.name(target) + " was drained");
         } else if (down != null) {
             if (state.getPhase() == Phase.WAITING) {
@@ -154,10 +153,6 @@ public final class VolumeMover implements Loop {
         } else if (state.getPhase() == Phase.COPYING && state.getCaughtUp()) {
             hold(cluster, move, state, target);
         }
-    }
-
-    private static boolean isDown(Node node) {
-        return node.getStatus().getState() == NodeStatus.State.DOWN;
     }
 
     private void awaitNode(Move move, VolumeMove state, Instant now, String problem) {
@@ -185,7 +180,7 @@ public final class VolumeMover implements Loop {
     /** Returns the managers, with the two nodes first: through them the data crosses the network only once. */
     public static List<String> relays(ClusterState cluster, String sourceId, String targetId) {
         return cluster.nodes().values().stream()
-                .filter(node -> node.getRole() == NodeRole.MANAGER && !isDown(node))
+                .filter(node -> node.getRole() == NodeRole.MANAGER && !Nodes.isDown(node))
                 .map(Node::getId)
                 .sorted(Comparator.comparing((String id) -> !id.equals(targetId))
                         .thenComparing(id -> !id.equals(sourceId))
@@ -196,7 +191,7 @@ public final class VolumeMover implements Loop {
     /** Stops the tasks only if they can start on the target, which may have changed during a long copy. */
     private void hold(ClusterState cluster, Move move, VolumeMove state, Node target) {
         List<VolumeRecord> volumes = Move.records(cluster, state);
-        if (!Move.mayHold(cluster, state) || target.getStatus().getState() != NodeStatus.State.READY) {
+        if (!Move.mayHold(cluster, state) || !Nodes.isReady(target)) {
             return;
         }
         VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);

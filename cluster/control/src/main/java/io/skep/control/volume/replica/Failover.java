@@ -4,6 +4,7 @@ import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.control.data.DataRecorder;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Shutdowns;
 import io.skep.control.notification.NotificationOutbox;
@@ -160,7 +161,7 @@ public final class Failover {
                 state, group, set, ProtoTimes.instant(set.shared().getLostAt()));
         if (obstacle == null
                 && manual == null
-                && Replicas.isLost(state, group.sourceId())
+                && Nodes.isLost(state, group.sourceId())
                 && !Shutdowns.awaits(state, group.sourceId())) {
             Takeovers.begin(transaction, now, set, PeriodicTakeover.newBuilder());
             return;
@@ -181,7 +182,7 @@ public final class Failover {
         ClusterState state = transaction.state();
         PeriodicTakeover takeover = set.shared().getTakeover();
         String standbyId = PeriodicCopies.standbyId(set.first());
-        if (!Replicas.isReady(state, standbyId) && !Replicas.isLost(state, standbyId)) {
+        if (!Nodes.isReady(state, standbyId) && !Nodes.isLost(state, standbyId)) {
             // It has yet to reach a new leader.
             return;
         }
@@ -250,7 +251,7 @@ public final class Failover {
                 return cause;
             }
         }
-        return Replicas.isLost(state, group.sourceId()) ? "is down" : null;
+        return Nodes.isLost(state, group.sourceId()) ? "is down" : null;
     }
 
     private static boolean undoesMove(VolumeRecord volume) {

@@ -4,6 +4,7 @@ import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.HumanDuration;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.RecordedActivities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Shutdowns;
 import io.skep.control.update.UpdateFailover;
@@ -102,7 +103,7 @@ final class FailoverRules {
                         .anyMatch(pair -> pair.getPrimaryUnavailable()
                                 && !pair.getPrimaryError().isEmpty())
                 && pairs.stream().noneMatch(ReplicaPair::getManual)
-                && Replicas.isReady(state, set.sourceId())
+                && Nodes.isReady(state, set.sourceId())
                 && set.shared().getError().isEmpty()
                 && (unchanged || whyManual(state, group, set, now) == null)
                 && group.volumes().stream().noneMatch(RecordedActivities::relyOn)

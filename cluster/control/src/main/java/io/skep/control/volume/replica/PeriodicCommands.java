@@ -11,6 +11,7 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.PeriodicCopies;
@@ -125,7 +126,7 @@ public final class PeriodicCommands {
     private static void copyNow(Transaction transaction, Instant now, PeriodicSet set) {
         if (!set.shared().hasTakeover()) {
             set.editShared(transaction, next -> next.setDue(true).clearFailures());
-        } else if (set.shared().getFailures() > 0 && Replicas.isReady(transaction.state(), set.sourceId())) {
+        } else if (set.shared().getFailures() > 0 && Nodes.isReady(transaction.state(), set.sourceId())) {
             Takeovers.giveUp(transaction, now, set, set.shared().getError());
         } else {
             throw refusal("the standby is taking over volume " + set.first().getName() + "; try again afterwards");
@@ -158,7 +159,7 @@ public final class PeriodicCommands {
             return;
         }
         VolumeGroup group = Failover.group(state, volume);
-        boolean up = !Replicas.isLost(state, set.sourceId());
+        boolean up = !Nodes.isLost(state, set.sourceId());
         FailoverRules.Obstacle obstacle = FailoverRules.obstacle(state, group, check);
         String problem =
                 obstacle == null ? problem(state, group, set, command, up) : obstacle.text() + releaseAdvice(group, up);
@@ -197,7 +198,7 @@ public final class PeriodicCommands {
             ClusterState state, VolumeGroup group, PeriodicSet set, ChangePeriodicCopy.FailOver command, boolean up) {
         String source = "node " + VolumeRecords.ownerName(state, set.first());
         CompleteCopy copy = PeriodicCopies.copy(set.first());
-        if (up && !Replicas.isReady(state, set.sourceId())) {
+        if (up && !Nodes.isReady(state, set.sourceId())) {
             return source + " has not reconnected yet; try again when it is up or down";
         } else if (up
                 && set.shared().getFailures() == 0

@@ -2,6 +2,7 @@ package io.skep.control.volume.replica;
 
 import io.skep.control.activity.Holds;
 import io.skep.control.model.IdSource;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
@@ -126,9 +127,9 @@ final class PeriodicMembership {
             });
         }
         set.editShared(transaction, next -> {
-            if (Replicas.isReady(state, set.sourceId())) {
+            if (Nodes.isReady(state, set.sourceId())) {
                 next.clearLostAt();
-            } else if (Replicas.isLost(state, set.sourceId()) && !next.hasLostAt()) {
+            } else if (Nodes.isLost(state, set.sourceId()) && !next.hasLostAt()) {
                 next.setLostAt(ProtoTimes.timestamp(now));
             }
         });

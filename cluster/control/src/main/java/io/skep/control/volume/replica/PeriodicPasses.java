@@ -6,12 +6,12 @@ import io.skep.control.activity.Activities;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.activity.SupervisedStep;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.update.UpdateFailover;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.PeriodicCopies;
-import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.move.Switchover;
@@ -71,7 +71,7 @@ final class PeriodicPasses {
     static @Nullable String blocker(ClusterState state, PeriodicSet set) {
         String targetId = set.shared().getTarget().getNodeId();
         for (String nodeId : List.of(set.sourceId(), targetId)) {
-            if (Replicas.isLost(state, nodeId)) {
+            if (Nodes.isLost(state, nodeId)) {
                 return "node " + VolumeRecords.nodeName(state, nodeId) + ", which is down";
             }
         }
@@ -112,8 +112,8 @@ final class PeriodicPasses {
         } else if (set.volumes().stream().anyMatch(volume -> !UpdateFailover.allowsPass(state, volume))) {
             // The copy will be of the previous version.
             set.editShared(transaction, next -> next.setDue(true));
-        } else if (Replicas.isReady(state, set.sourceId())
-                && Replicas.isReady(state, set.shared().getTarget().getNodeId())
+        } else if (Nodes.isReady(state, set.sourceId())
+                && Nodes.isReady(state, set.shared().getTarget().getNodeId())
                 && (isLast(set) || (isDue.test(dueAt(set, now)) && hasTurn(state, set, isDue)))
                 && blocker(state, set) == null) {
             begin(transaction, now, set);
@@ -127,7 +127,7 @@ final class PeriodicPasses {
     private static boolean isValid(ClusterState state, PeriodicSet set, PeriodicPass pass) {
         return pass.getLast() == isLast(set)
                 && pass.getGenerationsList().equals(set.generations())
-                && !Replicas.isLost(state, pass.getRelayId())
+                && !Nodes.isLost(state, pass.getRelayId())
                 && blocker(state, set) == null;
     }
 

@@ -82,7 +82,7 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
         List<Node> capable = state.nodes().values().stream()
                 .filter(node -> other(node.getId()) != null
                         && unsupported(node) == null
-                        && Replicas.isReady(state, node.getId()))
+                        && Nodes.isReady(state, node.getId()))
                 .toList();
         List<Node> fit = capable.stream().filter(node -> unfit(node) == null).toList();
         if (fit.isEmpty() && present != null) {
@@ -161,7 +161,7 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
         return Stream.of(set.sourceId(), holderId())
                         .map(state.nodes()::get)
                         .allMatch(
-                                node -> node != null && !Replicas.isLost(state, node.getId()) && !wouldEndQuorum(node))
+                                node -> node != null && !Nodes.isLost(state, node.getId()) && !wouldEndQuorum(node))
                 ? holderId()
                 : "";
     }
@@ -171,7 +171,7 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
                 .filter(node -> node.getRole() == NodeRole.MANAGER)
                 .toList();
         long up = managers.stream()
-                .filter(node -> !Replicas.isLost(state, node.getId()))
+                .filter(node -> !Nodes.isLost(state, node.getId()))
                 .count();
         return lost.getRole() == NodeRole.MANAGER && up - 1 <= managers.size() / 2;
     }

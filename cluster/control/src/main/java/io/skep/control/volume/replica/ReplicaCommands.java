@@ -5,6 +5,7 @@ import io.skep.control.activity.Activities;
 import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.BackupRecords;
 import io.skep.control.volume.ReplicaObstacles;
 import io.skep.control.volume.Replicas;
@@ -53,7 +54,7 @@ public final class ReplicaCommands {
             // An import ends with this. Its data has reached the standby like any other write.
             transaction.put(Kind.VOLUME, Replicas.nextGeneration(state, volume, node.getId()));
             return;
-        } else if (standby && pair.getState() == State.IN_SYNC && Replicas.isReady(state, volume.getNodeId())) {
+        } else if (standby && pair.getState() == State.IN_SYNC && Nodes.isReady(state, volume.getNodeId())) {
             throw refusal("volume " + volume.getName() + " is in sync; switch its roles with \"skep volume move "
                     + volume.getName() + " --to " + ShellWords.quote(DisplayFormat.name(node)) + "\"");
         } else if (standby && !ReplicaObstacles.isStandbyUsable(volume)) {

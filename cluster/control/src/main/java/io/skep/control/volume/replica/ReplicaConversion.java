@@ -10,6 +10,7 @@ import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
@@ -50,7 +51,7 @@ final class ReplicaConversion {
         VolumeReplication replication = volume.getReplication();
         State present = replication.getPair().getState();
         return replication.getWanted() != replication.hasPair()
-                && (volume.getNodeId().isEmpty() || Replicas.isReady(state, volume.getNodeId()))
+                && (volume.getNodeId().isEmpty() || Nodes.isReady(state, volume.getNodeId()))
                 && !Replicas.isConverting(volume)
                 && present != State.PROMOTING
                 && present != State.RECOVERING

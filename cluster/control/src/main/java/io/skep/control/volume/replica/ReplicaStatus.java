@@ -4,6 +4,7 @@ import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
 import io.skep.common.ReplicaPorts;
 import io.skep.control.activity.Activity;
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -56,7 +57,7 @@ public final class ReplicaStatus {
         if (pair.getStandbyId().isEmpty()) {
             return "no node can be its standby" + (pair.getObstacle().isEmpty() ? "" : " (" + pair.getObstacle() + ")");
         }
-        return Replicas.isReady(state, pair.getStandbyId())
+        return Nodes.isReady(state, pair.getStandbyId())
                 ? "waiting for standby " + standby + " to connect on TCP port " + ReplicaPorts.of(pair.getNumber())
                         + (pair.getEncrypted() ? ", inside ESP (IP protocol 50)" : "")
                 : "standby " + standby + " is down";

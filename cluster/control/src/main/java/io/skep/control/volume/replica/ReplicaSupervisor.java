@@ -216,7 +216,7 @@ public final class ReplicaSupervisor implements Loop {
         set = set.in(transaction.state());
         if (set.shared().hasTakeover()) {
             Takeovers.advance(transaction, now, set, isDue);
-        } else if (Replicas.isReady(transaction.state(), set.sourceId())) {
+        } else if (Nodes.isReady(transaction.state(), set.sourceId())) {
             new PeriodicStandby(transaction.state(), group.in(transaction.state()), set, check)
                     .apply(transaction, now, ids, isDue);
         }

@@ -1,6 +1,7 @@
 package io.skep.control.volume.replica;
 
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.HostPathMoves;
 import io.skep.control.volume.MoveTargetCheck;
@@ -16,7 +17,6 @@ import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeRole;
 import io.skep.wire.NodeSpec;
-import io.skep.wire.NodeStatus;
 import io.skep.wire.ReplicaPair;
 import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.RetiredReplica.Action;
@@ -59,7 +59,7 @@ final class StandbyChoice {
     static boolean applies(ClusterState state, VolumeRecord volume) {
         ReplicaPair pair = Replicas.pair(volume);
         return EnumSet.of(State.ALONE, State.SYNCING, State.IN_SYNC).contains(pair.getState())
-                && Replicas.isReady(state, volume.getNodeId())
+                && Nodes.isReady(state, volume.getNodeId())
                 && !pair.getPrimaryOutdated()
                 && !pair.getPrimaryUnavailable();
     }
@@ -191,10 +191,10 @@ final class StandbyChoice {
         String unsupported = Replicas.unsupported(node);
         if (unsupported != null) {
             return "it " + unsupported;
-        } else if (node.getStatus().getState() != NodeStatus.State.READY) {
+        } else if (!Nodes.isReady(node)) {
             return "it is down";
         } else if (node.getSpec().getAvailability() != NodeSpec.Availability.ACTIVE) {
-            return VolumeGroup.isDrained(node) ? "it is drained" : "it is paused";
+            return Nodes.isDrained(node) ? "it is drained" : "it is paused";
         }
         for (VolumeRecord volume : group.volumes()) {
             String occupied = volume.getHostPath().isEmpty() ? null : HostPathMoves.occupied(state, volume, node);

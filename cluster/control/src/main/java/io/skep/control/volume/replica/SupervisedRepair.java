@@ -9,6 +9,7 @@ import io.skep.control.activity.SupervisedStep;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -62,7 +63,7 @@ public record SupervisedRepair(VolumeRecord volume) implements SupervisedOperati
         String from = VolumeRecords.nodeName(state, fromId);
         if (!Replicas.isReplicated(volume) || Replicas.isConverting(volume)) {
             return "it is not replicated synchronously, so it has no file system of its own";
-        } else if (owner == null || !Replicas.isReady(state, owner.getId()) || pair.getState() == State.RECOVERING) {
+        } else if (owner == null || !Nodes.isReady(state, owner.getId()) || pair.getState() == State.RECOVERING) {
             return "its node is down, or does not use it; see \"skep status\"";
         } else if (NodeCapabilities.featureLevel(owner) < FeatureLevel.DATA_ACTIVITIES) {
             return "upgrade Skep on node " + DisplayFormat.name(owner) + " first";

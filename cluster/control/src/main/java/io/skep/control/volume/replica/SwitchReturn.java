@@ -1,5 +1,6 @@
 package io.skep.control.volume.replica;
 
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeGroup;
@@ -44,7 +45,7 @@ final class SwitchReturn {
 
     /** Returns the standby as a failover has to judge it. A drain whose move fails leaves the tasks on their node. */
     static Node standby(VolumeGroup group, Node standby) {
-        return unusable(group) == null || !VolumeGroup.isDrained(standby)
+        return unusable(group) == null || !Nodes.isDrained(standby)
                 ? standby
                 : standby.toBuilder()
                         .setSpec(standby.getSpec().toBuilder().setAvailability(NodeSpec.Availability.ACTIVE))
@@ -63,7 +64,7 @@ final class SwitchReturn {
         }
         ClusterState state = transaction.state();
         boolean draining =
-                VolumeGroup.isDrained(state.nodes().get(volume.getMove().getSourceId()));
+                Nodes.isDrained(state.nodes().get(volume.getMove().getSourceId()));
         new Move(
                         transaction,
                         now,

@@ -1,6 +1,7 @@
 package io.skep.control.volume.replica;
 
 import io.skep.control.activity.Holds;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.PeriodicCopies;
@@ -90,11 +91,11 @@ final class Takeovers {
                 giveUp(transaction, now, set, "");
             } else if (takeover.getSourceUp() && Holds.haveStopped(state, set.names(), set.sourceId())) {
                 enter(transaction, set, Phase.FENCED);
-            } else if (takeover.getSourceUp() && !shared.getLeased() && Replicas.isLost(state, set.sourceId())) {
+            } else if (takeover.getSourceUp() && !shared.getLeased() && Nodes.isLost(state, set.sourceId())) {
                 giveUp(transaction, now, set, "its node went down before its tasks had stopped");
             }
         } else if (returned
-                && (shared.getFailures() > 0 || Replicas.isLost(state, PeriodicCopies.standbyId(set.first())))) {
+                && (shared.getFailures() > 0 || Nodes.isLost(state, PeriodicCopies.standbyId(set.first())))) {
             giveUp(transaction, now, set, shared.getError());
         } else if (shared.getFailures() > takeover.getAttempt() && isDue.test(set.retryAt())) {
             set.editShared(transaction, next -> next.getTakeoverBuilder().setAttempt(shared.getFailures()));
@@ -102,7 +103,7 @@ final class Takeovers {
     }
 
     static boolean hasSourceReturned(ClusterState state, PeriodicSet set) {
-        return Replicas.isReady(state, set.sourceId())
+        return Nodes.isReady(state, set.sourceId())
                 && !set.shared().getTakeover().getSourceUp();
     }
 
@@ -112,9 +113,9 @@ final class Takeovers {
         boolean installing = PeriodicCopies.isInstalling(set.first());
         if (!Switchover.awaitsDemotion(set.first())
                 || !move.getId().equals(set.shared().getTakeover().getMoveId())) {
-            if (!installing || Replicas.isReady(state, set.sourceId())) {
+            if (!installing || Nodes.isReady(state, set.sourceId())) {
                 giveUp(transaction, now, set, "");
-            } else if (Replicas.isLost(state, set.sourceId())) {
+            } else if (Nodes.isLost(state, set.sourceId())) {
                 // The tasks had stopped before the last pass, so this failover loses nothing.
                 set.editShared(
                         transaction,

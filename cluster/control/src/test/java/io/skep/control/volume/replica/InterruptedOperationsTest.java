@@ -7,8 +7,8 @@ import io.skep.control.TestCluster;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.activity.ActivityLeases;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.volume.Replicas;
 import io.skep.control.volume.UpdateOperations;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.wire.BackupRepository;
@@ -278,7 +278,7 @@ final class InterruptedOperationsTest {
     private void reach(Phase phase) {
         for (int step = 0; step < 300 && update().getPhase() != phase; step++) {
             VolumeOperation operation = UpdateOperations.of(cluster.state(), update()).stream()
-                    .filter(each -> Replicas.isReady(cluster.state(), each.getNodeId())
+                    .filter(each -> Nodes.isReady(cluster.state(), each.getNodeId())
                             && update().getPhase() != Phase.STOPPING)
                     .findFirst()
                     .orElse(null);
@@ -289,7 +289,7 @@ final class InterruptedOperationsTest {
                         .setReportSessions(ReportSessions.newBuilder()
                                 .setManagerId("m")
                                 .addAllNodeIds(Stream.of("a", "b")
-                                        .filter(id -> Replicas.isReady(cluster.state(), id))
+                                        .filter(id -> Nodes.isReady(cluster.state(), id))
                                         .toList())));
                 cluster.advanceWithoutAgents(Duration.ofMillis(500));
             }

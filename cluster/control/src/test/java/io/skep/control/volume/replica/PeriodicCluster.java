@@ -6,9 +6,9 @@ import io.skep.control.ControlLoop;
 import io.skep.control.TestCluster;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.PeriodicCopies;
-import io.skep.control.volume.Replicas;
 import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangePeriodicCopy;
@@ -83,7 +83,7 @@ public final class PeriodicCluster {
             replicas.settle();
             List<VolumeRecord> before = List.copyOf(cluster.state().volumes().values());
             operations().stream()
-                    .filter(operation -> Replicas.isReady(cluster.state(), operation.getNodeId())
+                    .filter(operation -> Nodes.isReady(cluster.state(), operation.getNodeId())
                             && !ignored.test(operation.getPeriodic()))
                     .forEach(this::follow);
             if (before.equals(List.copyOf(cluster.state().volumes().values()))) {

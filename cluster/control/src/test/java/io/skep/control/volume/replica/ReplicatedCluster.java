@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
+import io.skep.control.model.Nodes;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.node.VolumeOperations;
@@ -120,7 +121,7 @@ public final class ReplicatedCluster {
             idle();
             List<VolumeRecord> before = List.copyOf(cluster.state().volumes().values());
             for (Node node : cluster.state().nodes().values()) {
-                if (Replicas.isReady(cluster.state(), node.getId())) {
+                if (Nodes.isReady(cluster.state(), node.getId())) {
                     VolumeOperations.ofNode(cluster.state(), node.getId()).stream()
                             .filter(VolumeOperation::hasReplica)
                             .forEach(this::follow);
@@ -136,7 +137,7 @@ public final class ReplicatedCluster {
     private void follow(VolumeOperation operation) {
         ReplicaOrder order = operation.getReplica();
         ReplicaPair pair = order.getPair();
-        boolean connected = Replicas.isReady(cluster.state(), order.getPeerId());
+        boolean connected = Nodes.isReady(cluster.state(), order.getPeerId());
         switch (order.getRole()) {
             case CONVERT, REVERT -> {
                 if (pair.getLast() || !pair.getCaughtUp()) {

@@ -1,6 +1,7 @@
 package io.skep.common;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -8,7 +9,6 @@ import java.util.stream.Stream;
 
 /** The names that Docker Compose gives to containers, such as {@code shop-web-1}. */
 public final class ComposeNames {
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     private ComposeNames() {}
 
@@ -26,7 +26,7 @@ public final class ComposeNames {
     /** Returns the name before a replica's log lines: its {@code container_name}, or else such as {@code web-1}. */
     public static String logPrefix(JsonView spec, long slot) {
         String name = container(spec, slot);
-        String project = spec.text("Labels", STACK_LABEL) + "-";
+        String project = spec.text("Labels", StackLabels.NAMESPACE) + "-";
         return name.equals(numbered(spec, slot)) && name.startsWith(project) ? name.substring(project.length()) : name;
     }
 
@@ -37,7 +37,7 @@ public final class ComposeNames {
 
     /** Returns {@code STACK-SERVICE-}, with which the names of a service's containers start. */
     public static String prefix(JsonView spec) {
-        return prefix(spec.text("Labels", STACK_LABEL), spec.text("Name"));
+        return prefix(spec.text("Labels", StackLabels.NAMESPACE), spec.text("Name"));
     }
 
     private static String prefix(String stack, String service) {
@@ -79,7 +79,7 @@ public final class ComposeNames {
      */
     public static List<String> ofTask(String task, Map<String, String> labels) {
         String service = task.split("\\.", 2)[0];
-        String stack = labels.getOrDefault(STACK_LABEL, "") + "_";
+        String stack = labels.getOrDefault(StackLabels.NAMESPACE, "") + "_";
         List<String> key = service.startsWith(stack) ? List.of(service.substring(stack.length())) : List.of();
         return Stream.concat(
                         Stream.ofNullable(labels.get(SkepLabel.CONTAINER_NAME.key())),

@@ -3,6 +3,7 @@ package io.skep.http;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Creates local networks in place of the inspected ones of another engine. An overlay becomes a bridge. */
 public final class BridgeNetworks {
     public static final String MTU = "com.docker.network.driver.mtu";
-    public static final String STACK_LABEL = "com.docker.stack.namespace";
     public static final String GATEWAY_BRIDGE = "docker_gwbridge";
 
     private static final Set<String> PREDEFINED = Set.of("bridge", "host", "none", GATEWAY_BRIDGE);
@@ -121,7 +121,7 @@ public final class BridgeNetworks {
     /** Compose rejects a project's network without its labels, and replaces one whose hash differs. */
     private static Map<String, String> labels(JsonView network) {
         Map<String, String> labels = network.texts("Labels");
-        String stack = labels.remove(STACK_LABEL);
+        String stack = labels.remove(StackLabels.NAMESPACE);
         String name = network.text("Name");
         if (stack != null && name.startsWith(stack + "_")) {
             labels.putIfAbsent(DockerSnapshot.PROJECT_LABEL, stack);

@@ -9,7 +9,7 @@ import io.skep.common.DurationText;
 import io.skep.common.RegistrySettings;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.explain.ImageUpdateFindings;
@@ -477,7 +477,7 @@ class ImageUpdateStepTest {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
         spec.getAnnotationsBuilder()
                 .setName("shop_" + name)
-                .putLabels(CallerPermissions.STACK_LABEL, "shop")
+                .putLabels(StackLabels.NAMESPACE, "shop")
                 .putLabels(SkepLabel.UPDATE.key(), policy);
         for (String setting : settings) {
             String[] parts = setting.split("=", 2);

@@ -6,6 +6,7 @@ import io.avaje.json.mapper.JsonMapper;
 import io.skep.common.CdiNames;
 import io.skep.common.EngineException;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.BoundPorts;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.Config;
@@ -144,7 +145,7 @@ record TaskContainer(String name, CreateContainer create) {
         Map<String, String> labels = new LinkedHashMap<>(service);
         labels.keySet().retainAll(Set.of(SkepLabel.CONTAINER_NAME.key()));
         String name = task.getServiceAnnotations().getName();
-        String stack = service.getOrDefault("com.docker.stack.namespace", "");
+        String stack = service.getOrDefault(StackLabels.NAMESPACE, "");
         if (service.containsKey(SkepLabel.COMPOSE_EXPOSE.key()) && name.startsWith(stack + "_")) {
             labels.put("com.docker.compose.project", stack);
             labels.put("com.docker.compose.service", name.substring(stack.length() + 1));

@@ -6,6 +6,7 @@ import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.common.files.FileTreeSource;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.VolumeUsers;
@@ -50,7 +51,6 @@ import org.slf4j.LoggerFactory;
  */
 final class TaskTrees {
     private static final Logger LOG = LoggerFactory.getLogger(TaskTrees.class);
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final String SERVICE_LABEL = "com.docker.swarm.service.id";
 
     private final Supplier<Containers> containers;
@@ -208,7 +208,7 @@ final class TaskTrees {
         ShippedVolume files = new ShippedVolume(
                 Path.of(volume.getMountpoint()),
                 trees,
-                task.getServiceAnnotations().getLabelsOrDefault(STACK_LABEL, ""));
+                task.getServiceAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""));
         ContainerUser user = containerUsers.apply(container.record());
         if (shipment.isCache()) {
             files.provideReadOnly(shipment.version(), container.id(), user, earlierCache(task, shipment));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.Digests;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,6 @@ public final class ShippedFiles {
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final int NAME_LENGTH_MAX = 64;
     private static final int HASH_BYTES = 4;
 
@@ -41,7 +41,7 @@ public final class ShippedFiles {
      * plainly named entry of the project directory or its parent; other volumes have a label.
      */
     public static String projectPath(String volume, Map<String, String> labels) {
-        String prefix = labels.getOrDefault(STACK_LABEL, "") + "_";
+        String prefix = labels.getOrDefault(StackLabels.NAMESPACE, "") + "_";
         int end = volume.lastIndexOf('-');
         if (!volume.startsWith(prefix) || end < prefix.length()) {
             return "";

@@ -8,8 +8,8 @@ import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DeployedService;
-import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ record ClusterContents(
     }
 
     static String stack(JsonView service) {
-        String stack = service.text("Spec", "Labels", StackModel.NAMESPACE);
+        String stack = service.text("Spec", "Labels", StackLabels.NAMESPACE);
         return stack.isEmpty() ? name(service) : stack;
     }
 

@@ -3,7 +3,7 @@ package io.skep.cli.leave;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.files.ShippedFiles;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.HashMap;
@@ -42,7 +42,7 @@ final class ImageTagging {
     /** A tag alone may mean another image on the host than on the node of the task. */
     private static String pinned(ApiClient manager, JsonView service) throws IOException {
         String image = ClusterContents.container(service).text("Image");
-        if (image.contains("sha256:") || !service.has("Spec", "Labels", StackModel.NAMESPACE)) {
+        if (image.contains("sha256:") || !service.has("Spec", "Labels", StackLabels.NAMESPACE)) {
             return image;
         }
         return manager.call(StackRoutes.IMAGES.at(ClusterContents.stack(service))).stream()

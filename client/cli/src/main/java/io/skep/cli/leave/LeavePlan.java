@@ -7,10 +7,10 @@ import io.skep.common.MountLabels;
 import io.skep.common.adopt.MovedVolume;
 import io.skep.common.adopt.ReturnRequest;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
 import io.skep.compose.export.StackComposeFile;
-import io.skep.compose.spec.StackModel;
 import io.skep.http.DockerSnapshot;
 import io.skep.provision.apply.NodeDeparture;
 import io.skep.provision.plan.ClusterNode;
@@ -185,7 +185,7 @@ final class LeavePlan {
             for (JsonView network : cluster.networksOf(service)) {
                 boolean shared = stayingServices().stream()
                         .anyMatch(other -> cluster.networksOf(other).contains(network));
-                boolean stays = shared || !leaving.contains(network.text("Labels", StackModel.NAMESPACE));
+                boolean stays = shared || !leaving.contains(network.text("Labels", StackLabels.NAMESPACE));
                 if (request.isWholeHost() && shared) {
                     own.warn("it no longer reaches the cluster's other services on network " + network.text("Name"));
                 } else if (!request.isWholeHost() && stays && !network.flag("Attachable")) {
@@ -262,7 +262,7 @@ final class LeavePlan {
                 .flatMap(stack -> stack.services().stream()
                         .flatMap(service -> cluster.networksOf(service).stream())
                         .filter(network ->
-                                !network.text("Labels", StackModel.NAMESPACE).equals(stack.stack())))
+                                !network.text("Labels", StackLabels.NAMESPACE).equals(stack.stack())))
                 .distinct()
                 .toList();
         return new LeaveJournal(
@@ -323,7 +323,7 @@ final class LeavePlan {
     /** Compose warns of a project's volume that lacks its labels, and offers to delete one with another hash. */
     private static Map<String, String> labels(JsonView volume) {
         Map<String, String> labels = volume.texts("Labels");
-        String stack = labels.remove(StackModel.NAMESPACE);
+        String stack = labels.remove(StackLabels.NAMESPACE);
         String name = volume.text("Name");
         labels.keySet()
                 .removeIf(

@@ -6,7 +6,7 @@ import io.skep.common.MountLabels;
 import io.skep.common.TemplateContext;
 import io.skep.common.files.ShippedFiles;
 import io.skep.common.label.SkepLabel;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -155,7 +155,7 @@ final class ReturnedMounts {
     private static void addTree(JsonView service, String tree, String entry, OfService result) {
         String target = "/.skep-leave-" + result.trees().size();
         Map<String, String> labels = Map.of(
-                StackModel.NAMESPACE,
+                StackLabels.NAMESPACE,
                 ClusterContents.stack(service),
                 SkepLabel.FILES.key(),
                 tree,

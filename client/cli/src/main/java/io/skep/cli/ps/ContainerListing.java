@@ -2,8 +2,8 @@ package io.skep.cli.ps;
 
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DeployedService;
-import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
@@ -33,7 +33,7 @@ public final class ContainerListing {
 
     /** Lists the containers of a stack, by name. */
     public static List<ListedContainer> ofStack(ApiClient api, String stack) throws IOException {
-        return list(api, Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack)));
+        return list(api, Map.of("label", List.of(StackLabels.NAMESPACE + "=" + stack)));
     }
 
     /** Lists the containers of the connected node that belong to no task. */

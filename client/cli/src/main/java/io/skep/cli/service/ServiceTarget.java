@@ -1,7 +1,7 @@
 package io.skep.cli.service;
 
 import io.skep.common.JsonView;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,7 @@ public record ServiceTarget(JsonView service, @Nullable JsonView task) {
 
     /** Returns the service's stack, or an empty string. */
     public String stack() {
-        return service.text("Spec", "Labels", StackModel.NAMESPACE);
+        return service.text("Spec", "Labels", StackLabels.NAMESPACE);
     }
 
     /** Returns the name that the service has in its Compose file. */

@@ -9,7 +9,7 @@ import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -194,7 +194,7 @@ final class VolumeReplicateCommand implements Callable<Integer> {
     private List<String> volumesOfStack() throws IOException {
         List<String> services = daemon.api().list("/services").stream()
                 .filter(service ->
-                        service.text("Spec", "Labels", StackModel.NAMESPACE).equals(stack))
+                        service.text("Spec", "Labels", StackLabels.NAMESPACE).equals(stack))
                 .map(service -> service.text("Spec", "Name"))
                 .toList();
         List<String> found = daemon.api().call(VolumeRoutes.LIST.at()).volumes().stream()

@@ -8,6 +8,7 @@ import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostics;
@@ -137,7 +138,7 @@ public record AdoptedStack(
                             "Target",
                             target,
                             "VolumeOptions",
-                            Map.of("Labels", Map.of(StackModel.NAMESPACE, name)))));
+                            Map.of("Labels", Map.of(StackLabels.NAMESPACE, name)))));
             spec = SpecEdits.with(spec, mounts, TASK, CONTAINER, "Mounts");
             labels.put(SkepLabel.VOLUMES.key(), MountLabels.KEEP);
         }

@@ -1,6 +1,7 @@
 package io.skep.compose.adopt;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.RegistryLogins;
 import io.skep.compose.deploy.ServiceImage;
@@ -108,7 +109,7 @@ public record DeployedComparison(List<String> differences, Map<String, String> i
                 JsonView spec = deployed.specs().get(service.name());
                 if (spec != null
                         && !service.image().isEmpty()
-                        && !service.image().equals(spec.text("Labels", StackModel.IMAGE))) {
+                        && !service.image().equals(spec.text("Labels", StackLabels.IMAGE))) {
                     differences.add("service " + service.name() + " has another image");
                 }
                 pinned.put(

@@ -6,6 +6,7 @@ import io.skep.apitypes.rotation.RotateResponse;
 import io.skep.apitypes.rotation.RotationRoutes;
 import io.skep.apitypes.rotation.VersionUser;
 import io.skep.common.JsonView;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.deploy.StackPlan.DataStep;
@@ -113,7 +114,7 @@ public final class DataPlanner {
                             + " since the last deploy; to replace the value, change the source or run: skep " + kind
                             + " rotate " + data.name() + " FILE");
         }
-        boolean own = current.text("Spec", "Labels", StackModel.NAMESPACE).equals(stack);
+        boolean own = current.text("Spec", "Labels", StackLabels.NAMESPACE).equals(stack);
         if (rotate && !own) {
             diagnostics.error(
                     data.origin(),

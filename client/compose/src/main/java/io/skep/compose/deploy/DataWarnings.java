@@ -3,6 +3,7 @@ package io.skep.compose.deploy;
 import io.skep.apitypes.stack.StackCheckResult;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
@@ -36,7 +37,7 @@ final class DataWarnings {
         for (StackModel.Service service : stack.services()) {
             for (JsonView mount : new JsonView(service.spec()).list(SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")) {
                 String name = mount.text("Source");
-                if (mount.at("VolumeOptions", "Labels").has(StackModel.NAMESPACE) || !missing.remove(name)) {
+                if (mount.at("VolumeOptions", "Labels").has(StackLabels.NAMESPACE) || !missing.remove(name)) {
                     continue;
                 }
                 String problem = "external volume " + name + " not found on the Skep nodes that respond";

@@ -3,7 +3,7 @@ package io.skep.compose.deploy;
 import io.skep.apitypes.finding.TaskEnd;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.time.Instant;
@@ -26,7 +26,7 @@ public record DeployedService(JsonView service, List<JsonView> tasks, Set<String
 
     /** Returns the services of a stack by name. */
     public static Map<String, DeployedService> list(StackApi api, String stack) throws IOException {
-        List<String> label = List.of(StackModel.NAMESPACE + "=" + stack);
+        List<String> label = List.of(StackLabels.NAMESPACE + "=" + stack);
         List<JsonView> services = api.list("services", stack);
         Map<String, List<JsonView>> tasks = api.list("tasks", stack).stream()
                 .sorted(Comparator.comparing((JsonView task) -> Instant.parse(task.text("CreatedAt")))

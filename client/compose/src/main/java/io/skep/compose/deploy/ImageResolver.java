@@ -4,6 +4,7 @@ import io.skep.apitypes.stack.KeptImages;
 import io.skep.common.JsonView;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DeployOptions.Resolve;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
@@ -38,13 +39,13 @@ final class ImageResolver {
     ServiceImage resolve(StackModel.Service service, JsonView deployed) throws IOException {
         String image = ServiceImage.familiar(service.image());
         ServiceImage current = ServiceImage.of(deployed);
-        boolean same = service.image().equals(deployed.text("Labels", StackModel.IMAGE));
+        boolean same = service.image().equals(deployed.text("Labels", StackLabels.IMAGE));
         String policy = new JsonView(service.spec()).text("Labels", SkepLabel.UPDATE.key());
         PullPolicy pull = options.pull();
         // A pull of the running tag is no step back from an automatic update.
         if ((pull == null || !UpdatedImages.isSameTag(current.reference(), image))
                 && UpdatedImages.keeps(
-                        policy, deployed.text("Labels", StackModel.IMAGE), service.image(), current.reference())) {
+                        policy, deployed.text("Labels", StackLabels.IMAGE), service.image(), current.reference())) {
             return current;
         }
         if (same

@@ -9,9 +9,9 @@ import io.skep.common.ImageVolumeChange;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
-import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ final class ImageVolumes {
         Map<String, Object> spec = withListedVolumes(given, deployed);
         JsonView wanted = new JsonView(spec);
         Set<String> earlier = mounts(deployed).stream()
-                .filter(mount -> isAnonymous(mount) && labels(mount).equals(Map.of(StackModel.NAMESPACE, stack)))
+                .filter(mount -> isAnonymous(mount) && labels(mount).equals(Map.of(StackLabels.NAMESPACE, stack)))
                 .map(ImageVolumes::target)
                 .collect(Collectors.toSet());
         boolean keeps = wanted.texts("Labels")
@@ -97,7 +97,7 @@ final class ImageVolumes {
                     "Target",
                     target,
                     "VolumeOptions",
-                    Map.of("Labels", Map.of(StackModel.NAMESPACE, stack))));
+                    Map.of("Labels", Map.of(StackLabels.NAMESPACE, stack))));
             if (!earlier.contains(target)) {
                 diagnostics.note(
                         origin.get("image"),

@@ -2,6 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan.NetworkStep;
 import io.skep.compose.file.Diagnostics;
@@ -33,7 +34,7 @@ final class NetworkPlanner {
             steps.add(new NetworkStep(
                     network, new StackChange("network", name, exists ? Action.UNCHANGED : Action.CREATE)));
             boolean adopted = current.at("Labels").has(SkepLabel.ADOPTED.key());
-            String owner = current.text("Labels", adopted ? DockerSnapshot.PROJECT_LABEL : StackModel.NAMESPACE);
+            String owner = current.text("Labels", adopted ? DockerSnapshot.PROJECT_LABEL : StackLabels.NAMESPACE);
             List<String> differences = exists ? differences(current, new JsonView(network.spec()), adopted) : List.of();
             if (exists && !owner.equals(stack.name())) {
                 diagnostics.note(

@@ -1,7 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.spec.StackModel.DataKind;
 import java.io.IOException;
 import java.util.Map;
@@ -18,7 +18,7 @@ public record PreviousVersion(DataKind kind, String name, String id, Map<String,
         JsonView current = api.get(DataPlanner.path(kind, name));
         boolean otherVersion = !current.text("ID").equals(id);
         boolean otherLabels =
-                !current.texts("Spec", "Labels").equals(labels) && stack.equals(labels.get(StackModel.NAMESPACE));
+                !current.texts("Spec", "Labels").equals(labels) && stack.equals(labels.get(StackLabels.NAMESPACE));
         if (otherVersion || otherLabels) {
             progress.accept("Restoring " + kind.word() + " " + name);
         }

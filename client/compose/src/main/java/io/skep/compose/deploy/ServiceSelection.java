@@ -6,6 +6,7 @@ import static io.skep.compose.deploy.SpecEdits.TASK;
 import io.skep.common.EditDistance;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
@@ -184,7 +185,7 @@ public final class ServiceSelection {
         }
         Map<String, Set<String>> stacks = new TreeMap<>();
         for (JsonView service : api.list("/services")) {
-            String stack = service.text("Spec", "Labels", StackModel.NAMESPACE);
+            String stack = service.text("Spec", "Labels", StackLabels.NAMESPACE);
             if (service.text("Spec", "Name").startsWith(stack + "_")) {
                 stacks.computeIfAbsent(stack, _ -> new TreeSet<>())
                         .add(service.text("Spec", "Name").substring(stack.length() + 1));

@@ -5,8 +5,8 @@ import io.skep.common.EnvironmentVariables;
 import io.skep.common.GoDuration;
 import io.skep.common.JsonView;
 import io.skep.common.SpecJsonMask;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.StackChange.Field;
-import io.skep.compose.spec.StackModel;
 import io.skep.http.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,7 +34,7 @@ public final class SpecDiff {
     }
 
     private void compare(String path, JsonView before, JsonView after) {
-        if (Objects.equals(before.value(), after.value()) || path.equals("Labels." + StackModel.IMAGE)) {
+        if (Objects.equals(before.value(), after.value()) || path.equals("Labels." + StackLabels.IMAGE)) {
             return;
         }
         if (path.equals("TaskTemplate.ContainerSpec.Env")) {

@@ -13,7 +13,7 @@ import io.skep.apitypes.stack.StackRoutes;
 import io.skep.apitypes.stack.StoredSource;
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
@@ -43,7 +43,7 @@ public final class StackApi extends ApiClient {
 
     /** Returns the services, tasks, networks, secrets or configs of a stack. */
     public List<JsonView> list(String kind, String stack) throws IOException {
-        return list("/" + kind + ApiRequest.filters(Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack))));
+        return list("/" + kind + ApiRequest.filters(Map.of("label", List.of(StackLabels.NAMESPACE + "=" + stack))));
     }
 
     /** Returns the deployments of a stack, newest first; none on a manager that does not know them. */

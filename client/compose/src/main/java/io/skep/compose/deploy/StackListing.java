@@ -2,7 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.time.Instant;
@@ -44,12 +44,12 @@ public final class StackListing {
 
     public List<Stack> stacks() throws IOException {
         Map<String, List<JsonView>> byStack = api
-                .get("/services" + ApiRequest.filters(Map.of("label", List.of(StackModel.NAMESPACE))) + "&status=true")
+                .get("/services" + ApiRequest.filters(Map.of("label", List.of(StackLabels.NAMESPACE))) + "&status=true")
                 .list()
                 .stream()
                 .sorted(Comparator.comparing(service -> service.text("Spec", "Name")))
                 .collect(Collectors.groupingBy(
-                        service -> service.text("Spec", "Labels", StackModel.NAMESPACE),
+                        service -> service.text("Spec", "Labels", StackLabels.NAMESPACE),
                         TreeMap::new,
                         Collectors.toList()));
         List<Stack> stacks = new ArrayList<>();

@@ -16,6 +16,7 @@ import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.deploy.StackPlan.DataStep;
@@ -73,7 +74,7 @@ public final class StackPlanner {
     public static DeployedStack deployed(StackApi api, String stack) throws IOException {
         Map<String, JsonView> specs = new HashMap<>();
         for (JsonView service : api.get(
-                        "/services" + ApiRequest.filters(Map.of("label", List.of(StackModel.NAMESPACE + "=" + stack))))
+                        "/services" + ApiRequest.filters(Map.of("label", List.of(StackLabels.NAMESPACE + "=" + stack))))
                 .list()) {
             specs.put(service.text("Spec", "Name"), service.at("Spec"));
         }
@@ -238,7 +239,7 @@ public final class StackPlanner {
                             + DeployedService.mode(wanted) + "; remove it first: skep service rm " + service.name());
         }
         String named = service.image().isEmpty() ? image.reference().split("@", 2)[0] : service.image();
-        Map<String, Object> spec = SpecEdits.with(files.withDigests(service.spec()), named, "Labels", StackModel.IMAGE);
+        Map<String, Object> spec = SpecEdits.with(files.withDigests(service.spec()), named, "Labels", StackLabels.IMAGE);
         for (Map.Entry<String, String> label : labels.entrySet()) {
             spec = SpecEdits.with(spec, label.getValue(), "Labels", label.getKey());
         }

@@ -7,7 +7,7 @@ import io.skep.apitypes.volume.UsedData;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.JsonView;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -122,7 +122,7 @@ public final class StackVolumes {
         Map<String, String> stackOfService = new HashMap<>();
         for (JsonView service : api.list("/services")) {
             String name = service.text("Spec", "Name");
-            String stack = service.text("Spec", "Labels", StackModel.NAMESPACE);
+            String stack = service.text("Spec", "Labels", StackLabels.NAMESPACE);
             stackOfService.put(name, stack);
             for (JsonView mount : service.list("Spec", SpecEdits.TASK, SpecEdits.CONTAINER, "Mounts")) {
                 String source = mount.text("Source");
@@ -133,7 +133,7 @@ public final class StackVolumes {
                 if (!stacks.contains(stack)) {
                     continue;
                 }
-                if (mount.text("VolumeOptions", "Labels", StackModel.NAMESPACE).equals(stack)) {
+                if (mount.text("VolumeOptions", "Labels", StackLabels.NAMESPACE).equals(stack)) {
                     declaredBy.put(source, stack);
                 } else {
                     external.add(source);
@@ -205,7 +205,7 @@ public final class StackVolumes {
     private String owner(String name, VolumeDetails volume) {
         String labelled = volume.stack() != null
                 ? volume.stack()
-                : volume.labels() == null ? "" : volume.labels().getOrDefault(StackModel.NAMESPACE, "");
+                : volume.labels() == null ? "" : volume.labels().getOrDefault(StackLabels.NAMESPACE, "");
         if (!labelled.isEmpty()) {
             return labelled;
         }

@@ -2,7 +2,7 @@ package io.skep.compose.export;
 
 import io.skep.common.JsonView;
 import io.skep.common.label.SkepLabel;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -105,7 +105,7 @@ final class NetworkExport {
         String key = StackComposeFile.freeKey(stack, network.text("Name"), declared);
         ExportedKeys out = new ExportedKeys().put("name", network.text("Name"));
         declared.put(key, out.toMap());
-        if (!network.text("Labels", StackModel.NAMESPACE).equals(stack)) {
+        if (!network.text("Labels", StackLabels.NAMESPACE).equals(stack)) {
             out.put("external", true);
             return key;
         }

@@ -9,6 +9,7 @@ import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackCheckResult;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.common.JsonView;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DataPlanner;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.compose.deploy.DeployedService;
@@ -19,7 +20,6 @@ import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.legacy.RollbackRecord.ServiceEntry;
-import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
@@ -224,6 +224,6 @@ final class RecordedRollback {
     }
 
     private boolean isOwnSpec(JsonView spec) {
-        return spec.text("Labels", StackModel.NAMESPACE).equals(stack);
+        return spec.text("Labels", StackLabels.NAMESPACE).equals(stack);
     }
 }

@@ -6,10 +6,10 @@ import io.skep.common.JsonView;
 import io.skep.common.StackRecords;
 import io.skep.common.files.ShippedFiles;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.PreviousVersion;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.deploy.StackApi;
-import io.skep.compose.spec.StackModel;
 import io.skep.compose.spec.StackModel.DataKind;
 import io.skep.http.JsonText;
 import java.io.IOException;
@@ -119,7 +119,7 @@ record RollbackRecord(List<ServiceEntry> services, List<PreviousVersion> data) {
 
     private void replace(StackApi api, String stack, List<JsonView> earlier) throws IOException {
         Map<String, String> labels = new HashMap<>(Map.of(
-                StackModel.NAMESPACE,
+                StackLabels.NAMESPACE,
                 stack,
                 SkepLabel.DEPLOY_UNFINISHED.key(),
                 "true",

@@ -6,6 +6,7 @@ import io.skep.common.ByteSizes;
 import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.file.ProjectPaths;
@@ -290,7 +291,7 @@ final class MountConverter {
                             + (hasFiles ? "; the files in the directory are not copied" : ""));
         }
         Map<String, String> labels =
-                Map.of(StackModel.NAMESPACE, scope.project().name(), SkepLabel.VOLUME.key(), "pinned");
+                Map.of(StackLabels.NAMESPACE, scope.project().name(), SkepLabel.VOLUME.key(), "pinned");
         return spec.put("Type", "volume")
                 .put("Source", name)
                 .object("VolumeOptions", new SpecFields().put("Labels", labels))

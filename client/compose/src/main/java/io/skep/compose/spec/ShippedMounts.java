@@ -6,6 +6,7 @@ import static io.skep.compose.spec.RelativeSources.withParents;
 import io.skep.common.JsonView;
 import io.skep.common.files.ShippedFiles;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.spec.Shipment.Kind;
@@ -268,7 +269,7 @@ final class ShippedMounts {
 
     private Map<String, Object> mount(Shipment shipment, String target, boolean readOnly, String subpath) {
         Map<String, String> labels = new LinkedHashMap<>();
-        labels.put(StackModel.NAMESPACE, scope.project().name());
+        labels.put(StackLabels.NAMESPACE, scope.project().name());
         labels.put(SkepLabel.FILES.key(), shipment.key());
         if (shipment.kind() != Kind.PER_TASK) {
             labels.put(SkepLabel.VOLUME.key(), shipment.kind() == Kind.WRITABLE ? "pinned" : "ephemeral");

@@ -23,11 +23,6 @@ public record StackModel(
         Set<String> inactiveServices,
         List<Shipment> shipments,
         Local local) {
-    /** The label that assigns an object to a stack. */
-    public static final String NAMESPACE = "com.docker.stack.namespace";
-
-    /** The label with a service's image as the file names it. */
-    public static final String IMAGE = "com.docker.stack.image";
 
     /**
      * What a stack has to do with the computer that deploys it.

@@ -1,5 +1,6 @@
 package io.skep.compose.spec;
 
+import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostics;
@@ -73,7 +74,7 @@ record StackScope(ComposeProject project, DeployedStack deployed, Diagnostics di
 
     Map<String, String> labels(ComposeNode given) {
         Map<String, String> labels = given.pairs();
-        labels.put(StackModel.NAMESPACE, project.name());
+        labels.put(StackLabels.NAMESPACE, project.name());
         return labels;
     }
 

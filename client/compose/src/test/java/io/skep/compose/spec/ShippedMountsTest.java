@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.skep.apitypes.volume.UsedData;
 import io.skep.common.JsonView;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;
 import io.skep.compose.file.ComposeNode;
@@ -235,7 +236,7 @@ class ShippedMountsTest {
         DeployedStack old = new DeployedStack(Map.of(), false, Set.of());
         StackModel stack = convert("a: {container_name: x, volumes: [./conf/app.ini:/i, /v, /srv:/srv]}", SHIP, old);
 
-        assertThat(spec(stack, "app_a").texts("Labels")).containsOnlyKeys(StackModel.NAMESPACE);
+        assertThat(spec(stack, "app_a").texts("Labels")).containsOnlyKeys(StackLabels.NAMESPACE);
         assertThat(stack.shipments()).isEmpty();
         assertThatThrownBy(() -> convert("a: {volumes: [./conf:/c]}", SHIP, old))
                 .hasMessageContaining("upgrade Skep");
@@ -247,7 +248,7 @@ class ShippedMountsTest {
         Map<String, JsonView> old = specs(convert(named, SHIP, new DeployedStack(Map.of(), false, Set.of())));
         DeployedStack pinned = new DeployedStack(old, true, Set.of("app_data"));
 
-        assertThat(spec(convert(named, SHIP, pinned), "app_a").texts("Labels")).containsOnlyKeys(StackModel.NAMESPACE);
+        assertThat(spec(convert(named, SHIP, pinned), "app_a").texts("Labels")).containsOnlyKeys(StackLabels.NAMESPACE);
         for (StackModel labelled : List.of(
                 convert(named, SHIP, new DeployedStack(old, true, Set.of())),
                 convert(named.replace("data:/d", "data:/d, /anonymous"), SHIP, pinned))) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;
@@ -158,7 +159,7 @@ class StackConverterTest {
 
         assertThat(vpn.texts("Labels"))
                 .isEqualTo(Map.of(
-                        StackModel.NAMESPACE,
+                        StackLabels.NAMESPACE,
                         "app",
                         "io.skep.aliases",
                         "gate.internal,gate",

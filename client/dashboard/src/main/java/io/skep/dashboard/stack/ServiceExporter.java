@@ -2,7 +2,7 @@ package io.skep.dashboard.stack;
 
 import io.skep.common.CredentialMask;
 import io.skep.common.JsonView;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,7 +63,7 @@ final class ServiceExporter {
     /** Prefers the name as the original file had it, unless the image has been changed since. */
     private String image() {
         String running = container.text("Image");
-        String original = spec.text("Labels", StackModel.IMAGE);
+        String original = spec.text("Labels", StackLabels.IMAGE);
         String tagged = running.replaceFirst("@.*", "");
         return running.equals(original) || tagged.equals(original + ":latest") ? original : tagged;
     }

@@ -3,7 +3,7 @@ package io.skep.dashboard.stack;
 import io.skep.common.JsonView;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
-import io.skep.compose.spec.StackModel;
+import io.skep.common.label.StackLabels;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +35,8 @@ final class StackDeclarations {
     /** Returns an object's labels without those that a deployment adds. */
     static Map<String, String> ownLabels(JsonView object) {
         Map<String, String> labels = object.texts("Labels");
-        labels.remove(StackModel.NAMESPACE);
-        labels.remove(StackModel.IMAGE);
+        labels.remove(StackLabels.NAMESPACE);
+        labels.remove(StackLabels.IMAGE);
         labels.remove(SkepLabel.COMPOSE.key(), "true");
         labels.remove(SkepLabel.COMPOSE_RESTART.key());
         labels.remove(SkepLabel.COMPOSE_EXPOSE.key(), "");
@@ -129,7 +129,7 @@ final class StackDeclarations {
     }
 
     private boolean belongsToStack(JsonView object) {
-        return object.text("Labels", StackModel.NAMESPACE).equals(stack);
+        return object.text("Labels", StackLabels.NAMESPACE).equals(stack);
     }
 
     void addTo(ComposeMapping file) {

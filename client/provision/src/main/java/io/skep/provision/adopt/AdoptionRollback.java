@@ -1,6 +1,7 @@
 package io.skep.provision.adopt;
 
 import io.skep.common.JsonView;
+import io.skep.common.label.StackLabels;
 import io.skep.provision.adopt.ComposeJournal.Phase;
 import io.skep.provision.apply.HostTasks;
 import io.skep.provision.apply.ManagerApi;
@@ -16,7 +17,6 @@ import java.util.stream.Collectors;
 
 /** Undoes the unfinished adoption of a Compose host. Docker's own containers continue with the current data. */
 final class AdoptionRollback {
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     private final NodeAdmission admission;
     private final List<WorkloadAdopter> adopters;
@@ -48,7 +48,7 @@ final class AdoptionRollback {
         Set<String> projects = journal.docker().projects().keySet();
         List<JsonView> services = manager.api().list("/services");
         Set<String> adopted = services.stream()
-                .filter(service -> projects.contains(service.text("Spec", "Labels", STACK_LABEL)))
+                .filter(service -> projects.contains(service.text("Spec", "Labels", StackLabels.NAMESPACE)))
                 .map(service -> service.text("ID"))
                 .collect(Collectors.toSet());
         List<String> others = manager.nodes().stream()

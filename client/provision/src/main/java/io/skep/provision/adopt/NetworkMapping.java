@@ -6,6 +6,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.JsonView;
 import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.http.BridgeNetworks;
 import io.skep.http.DockerSnapshot;
 import java.util.Comparator;
@@ -195,7 +196,7 @@ final class NetworkMapping {
             }
         } else {
             if (!network.project().isEmpty()) {
-                labels.put(BridgeNetworks.STACK_LABEL, network.project());
+                labels.put(StackLabels.NAMESPACE, network.project());
             }
             Map<String, String> options = BridgeNetworks.options(network.json());
             options.keySet().retainAll(Set.of(BridgeNetworks.MTU));

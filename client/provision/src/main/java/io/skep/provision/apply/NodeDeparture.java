@@ -9,6 +9,7 @@ import io.skep.apitypes.registry.RegistryOverview;
 import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.common.JsonView;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.inventory.InventoryEditor;
@@ -149,7 +150,7 @@ public final class NodeDeparture {
             return "only one manager has some images of the registry; see skep registry ls";
         }
         for (JsonView service : manager.list("/services")) {
-            FilesOfStack stack = new FilesOfStack(service.text("Spec", "Labels", "com.docker.stack.namespace"));
+            FilesOfStack stack = new FilesOfStack(service.text("Spec", "Labels", StackLabels.NAMESPACE));
             for (JsonView mount : service.list("Spec", "TaskTemplate", "ContainerSpec", "Mounts")) {
                 for (String tree : ShippedFiles.trees(mount.texts("VolumeOptions", "Labels"))) {
                     String path = ShippedFileRoutes.CHECK_TREE

@@ -1,6 +1,7 @@
 package io.skep.control.access;
 
 import io.skep.common.Capabilities;
+import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
@@ -30,8 +31,6 @@ import org.jspecify.annotations.Nullable;
  * {@code shop_eu}.
  */
 public final class CallerPermissions {
-    /** The label with which {@code docker stack deploy} marks the objects of a stack. */
-    public static final String STACK_LABEL = "com.docker.stack.namespace";
 
     /** Allows a viewer to see environments and the contents of configs. */
     static final String ENVIRONMENT = "environment";
@@ -123,7 +122,7 @@ public final class CallerPermissions {
     /** Returns the role for a cluster registry repository: {@code shop/web} belongs to the stack {@code shop}. */
     public Role roleForRepository(String repository) {
         int slash = repository.indexOf('/');
-        return roleFor(slash < 0 ? Map.of() : Map.of(STACK_LABEL, repository.substring(0, slash)));
+        return roleFor(slash < 0 ? Map.of() : Map.of(StackLabels.NAMESPACE, repository.substring(0, slash)));
     }
 
     /** Returns the role for a pinned or shared volume, which is the role for its stack. */
@@ -133,7 +132,7 @@ public final class CallerPermissions {
 
     /** Returns the role for a whole stack, which governs the use of its names and volumes. */
     public Role roleForStack(String stack) {
-        return roleFor(Map.of(STACK_LABEL, stack));
+        return roleFor(Map.of(StackLabels.NAMESPACE, stack));
     }
 
     /** Returns whether a rule for one of these subjects makes the caller an operator of a stack. */
@@ -144,7 +143,7 @@ public final class CallerPermissions {
 
     /** Returns whether a rule makes its subject an operator of a whole stack. */
     public static boolean operates(AccessRule rule, String stack) {
-        return best(List.of(rule)).getNumber() >= Role.OPERATOR_VALUE && covers(rule, Map.of(STACK_LABEL, stack));
+        return best(List.of(rule)).getNumber() >= Role.OPERATOR_VALUE && covers(rule, Map.of(StackLabels.NAMESPACE, stack));
     }
 
     private Role roleFor(Map<String, String> labels) {
@@ -250,7 +249,7 @@ public final class CallerPermissions {
     }
 
     private static boolean covers(AccessRule rule, Map<String, String> labels) {
-        String stack = labels.get(STACK_LABEL);
+        String stack = labels.get(StackLabels.NAMESPACE);
         return isUnscoped(rule)
                 || (stack != null && matchesAny(rule.getStacksList(), stack))
                 || rule.getLabelsList().stream().anyMatch(wanted -> hasLabel(labels, wanted));

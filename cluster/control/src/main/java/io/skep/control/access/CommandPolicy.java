@@ -1,6 +1,7 @@
 package io.skep.control.access;
 
 import com.google.protobuf.Message;
+import io.skep.common.label.StackLabels;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.ObjectLabels;
 import io.skep.control.rotation.DataVersion;
@@ -292,7 +293,7 @@ public final class CommandPolicy {
         String stack = StackNames.of(annotations);
         if (rights.roleFor(annotations).getNumber() < Role.OPERATOR_VALUE) {
             return denied(what + " " + name + " is outside your operator scope; scopes match labels, so add one"
-                    + " such as --label " + CallerPermissions.STACK_LABEL + "=STACK");
+                    + " such as --label " + StackLabels.NAMESPACE + "=STACK");
         }
         if (!stack.isEmpty() && !StackNames.isOperatorOf(rights, stack)) {
             return denied("you are not an operator of stack " + stack

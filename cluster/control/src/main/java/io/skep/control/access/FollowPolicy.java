@@ -1,5 +1,6 @@
 package io.skep.control.access;
 
+import io.skep.common.label.StackLabels;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
 import io.skep.wire.FollowSettings;
@@ -44,7 +45,7 @@ public final class FollowPolicy {
         if (!rights.canSeeEnvironment(
                 role,
                 Annotations.newBuilder()
-                        .putLabels(CallerPermissions.STACK_LABEL, stack.getId())
+                        .putLabels(StackLabels.NAMESPACE, stack.getId())
                         .build())) {
             for (GitDeployment.Builder deployment : shown.getDeploymentsBuilderList()) {
                 deployment.clearLog();

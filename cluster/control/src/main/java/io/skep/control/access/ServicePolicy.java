@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.skep.common.Capabilities;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.HostOptionSupport;
@@ -267,7 +268,7 @@ final class ServicePolicy {
 
     /** Shipped file trees belong to a stack, so a label-scoped role for one of its services is not enough. */
     private @Nullable String shippedFiles(TaskSpec spec, Annotations service) {
-        String stack = service.getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
+        String stack = service.getLabelsOrDefault(StackLabels.NAMESPACE, "");
         return HostOptionSupport.shipsFiles(spec) && rights.roleForStack(stack).getNumber() < Role.OPERATOR_VALUE
                 ? "it mounts shipped files, which requires the operator role for the stack " + stack
                 : null;

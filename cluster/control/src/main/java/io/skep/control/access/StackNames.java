@@ -1,5 +1,6 @@
 package io.skep.control.access;
 
+import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -24,7 +25,7 @@ final class StackNames {
 
     /** Returns the stack in an object's label, or the empty string. */
     static String of(Annotations annotations) {
-        return annotations.getLabelsMap().getOrDefault(CallerPermissions.STACK_LABEL, "");
+        return annotations.getLabelsMap().getOrDefault(StackLabels.NAMESPACE, "");
     }
 
     /** Returns whether the caller may use a stack's names. A role for one of its objects is not enough. */

@@ -1,5 +1,6 @@
 package io.skep.control.access;
 
+import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;
@@ -37,7 +38,7 @@ public final class VolumeFilePolicy {
                 .denial(
                         mount.build(),
                         Annotations.newBuilder()
-                                .putLabels(CallerPermissions.STACK_LABEL, volume.getStack())
+                                .putLabels(StackLabels.NAMESPACE, volume.getStack())
                                 .build());
     }
 }

@@ -1,6 +1,7 @@
 package io.skep.control.certificate;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.Secret;
 import io.skep.wire.Service;
@@ -20,8 +21,6 @@ import java.util.TreeMap;
  * labels.
  */
 public final class CertificateSecrets {
-
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     private final ClusterState state;
     private final Map<String, List<Secret>> byName = new TreeMap<>();
@@ -59,7 +58,7 @@ public final class CertificateSecrets {
         Map<String, String> labels =
                 new TreeMap<>(secret.getSpec().getAnnotations().getLabelsMap());
         labels.remove(SkepLabel.PROXY_CERTIFICATE.key());
-        String stack = labels.getOrDefault(STACK_LABEL, "");
-        return stack.isEmpty() ? labels : Map.of(STACK_LABEL, stack);
+        String stack = labels.getOrDefault(StackLabels.NAMESPACE, "");
+        return stack.isEmpty() ? labels : Map.of(StackLabels.NAMESPACE, stack);
     }
 }

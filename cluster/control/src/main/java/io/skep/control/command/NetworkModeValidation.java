@@ -1,6 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.dependency.DependencyGraph;
 import io.skep.control.model.CommandException;
@@ -19,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Rejects a network mode that cannot work, in a service itself or with its provider and its companions. */
 final class NetworkModeValidation {
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     private NetworkModeValidation() {}
 
@@ -110,7 +110,7 @@ final class NetworkModeValidation {
     }
 
     private static String stack(ServiceSpec spec) {
-        return spec.getAnnotations().getLabelsOrDefault(STACK_LABEL, "");
+        return spec.getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
     }
 
     private static CommandException invalid(ServiceSpec spec, String reason) {

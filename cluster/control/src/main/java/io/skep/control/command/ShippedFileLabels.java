@@ -2,6 +2,7 @@ package io.skep.control.command;
 
 import io.skep.common.files.ShippedFiles;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.InvalidLabel;
 import io.skep.wire.Mount;
 import io.skep.wire.ServiceSpec;
@@ -31,7 +32,7 @@ final class ShippedFileLabels {
                     throw InvalidLabel.of(label.key(), counter, "expected a number");
                 }
             }
-            if (!spec.getAnnotations().containsLabels("com.docker.stack.namespace")) {
+            if (!spec.getAnnotations().containsLabels(StackLabels.NAMESPACE)) {
                 throw InvalidLabel.of(
                         SkepLabel.FILES.key(), tree, "shipped files belong to a stack, and the service is in none");
             }

@@ -1,6 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -96,6 +97,6 @@ final class ShippedRevisions {
     }
 
     private static String stack(ServiceSpec spec) {
-        return spec.getAnnotations().getLabelsOrDefault("com.docker.stack.namespace", "");
+        return spec.getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
     }
 }

@@ -1,6 +1,7 @@
 package io.skep.control.data;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.MountData;
@@ -27,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  * node with a current or a former copy. It keeps its claims while it is stopped, and gives them up when it is down.
  */
 public final class ClaimedData {
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     /** @param nodesBySource an empty set means every node: the data is shared, or has no place yet */
     private record Claimant(StackClaim identity, Map<String, Set<String>> nodesBySource) {}
@@ -63,7 +63,7 @@ public final class ClaimedData {
             return null;
         }
         Map<String, String> labels = service.getSpec().getAnnotations().getLabelsMap();
-        String stack = labels.getOrDefault(STACK_LABEL, "");
+        String stack = labels.getOrDefault(StackLabels.NAMESPACE, "");
         if (stack.isEmpty()) {
             return null;
         }

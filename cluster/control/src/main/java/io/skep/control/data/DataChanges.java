@@ -1,6 +1,7 @@
 package io.skep.control.data;
 
 import io.skep.common.ReferenceGrammar;
+import io.skep.common.label.StackLabels;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.store.ClusterState;
@@ -273,7 +274,7 @@ public final class DataChanges {
     }
 
     private static String stackOf(Service service) {
-        return service.getSpec().getAnnotations().getLabelsOrDefault("com.docker.stack.namespace", "");
+        return service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
     }
 
     private @Nullable Service deployed(String name) {

@@ -1,6 +1,7 @@
 package io.skep.control.data;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
@@ -22,7 +23,6 @@ import java.util.List;
  * @param projectDirectory empty unless it is a path of a project that is used in place
  */
 record HostPathMount(String service, String path, Mount mount, boolean single, String projectDirectory) {
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     static List<HostPathMount> of(ClusterState state, Task task) {
         if (task.getSpec().getContainer().getMountsCount() == 0) {
@@ -41,7 +41,7 @@ record HostPathMount(String service, String path, Mount mount, boolean single, S
 
     /** The labels are the service's, because a change of them replaces no task. */
     static List<HostPathMount> of(ServiceSpec service, TaskSpec task) {
-        if (!service.getAnnotations().containsLabels(STACK_LABEL)) {
+        if (!service.getAnnotations().containsLabels(StackLabels.NAMESPACE)) {
             return List.of();
         }
         boolean single = service.hasReplicatedJob()

@@ -5,7 +5,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.TaskEndReason;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.json.JsonEnums;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Shutdowns;
@@ -95,7 +95,7 @@ public final class AppObservations {
     }
 
     public static AvailabilitySubject appOf(Service service) {
-        String stack = service.getSpec().getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
+        String stack = service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
         return stack.isEmpty() ? subject(SERVICE, DisplayFormat.serviceName(service)) : subject(STACK, stack);
     }
 

@@ -6,7 +6,7 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
@@ -298,7 +298,7 @@ public final class FindingCauses {
     }
 
     private static String stack(Service service) {
-        return service.getSpec().getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
+        return service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
     }
 
     private static boolean isNodeLoss(Finding finding) {

@@ -3,6 +3,7 @@ package io.skep.control.image;
 import io.skep.common.CpuArchitecture;
 import io.skep.common.UpdatedImages;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
 import io.skep.control.access.ImagePolicy;
@@ -209,7 +210,7 @@ public record WatchedService(ClusterState state, Service service, ImageWatch wat
      * {@code docker stack deploy} sends such specs.
      */
     public boolean isStaleDeployment(ServiceSpec spec) {
-        String label = "com.docker.stack.image";
+        String label = StackLabels.IMAGE;
         String declared = spec.getAnnotations().getLabelsOrDefault(label, "");
         String wanted = spec.getTask().getContainer().getImage();
         return UpdatedImages.isSameTag(wanted, declared)

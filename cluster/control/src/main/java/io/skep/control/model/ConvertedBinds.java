@@ -2,6 +2,7 @@ package io.skep.control.model;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.ConvertedPath;
@@ -35,7 +36,7 @@ public final class ConvertedBinds {
     /** Returns the labels of the volume's mounts. */
     public static Map<String, String> labels(ConvertedPath path) {
         return new TreeMap<>(Map.of(
-                "com.docker.stack.namespace",
+                StackLabels.NAMESPACE,
                 path.getStack(),
                 SkepLabel.VOLUME.key(),
                 "pinned",

@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.skep.common.Digests;
 import io.skep.common.UpdatedImages;
+import io.skep.common.label.StackLabels;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.SpecFingerprint;
 import java.nio.ByteBuffer;
@@ -74,7 +75,7 @@ public final class SpecFingerprints {
     /** Returns the fingerprint with another value for the label that only repeats the image. */
     public static SpecFingerprint withImageLabel(ServiceSpec spec, String image) {
         ServiceSpec.Builder relabeled = spec.toBuilder();
-        relabeled.getAnnotationsBuilder().putLabels(StackUpdates.IMAGE_LABEL, image);
+        relabeled.getAnnotationsBuilder().putLabels(StackLabels.IMAGE, image);
         return of(relabeled.build());
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.model;
 
+import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Annotations;
@@ -18,16 +19,12 @@ public final class StackUpdates {
     /** A deployment fails when the tasks of one slot have failed this often. */
     public static final int CRASHES_MAX = 3;
 
-    /** The label with a service's image as its Compose file names it. */
-    public static final String IMAGE_LABEL = "com.docker.stack.image";
-
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final String SINGLE_SERVICE = "service:";
 
     private StackUpdates() {}
 
     public static String stackOf(Annotations service) {
-        String stack = service.getLabelsOrDefault(STACK_LABEL, "");
+        String stack = service.getLabelsOrDefault(StackLabels.NAMESPACE, "");
         return stack.isEmpty() ? SINGLE_SERVICE + service.getName() : stack;
     }
 

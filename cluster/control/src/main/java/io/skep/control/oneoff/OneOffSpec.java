@@ -1,5 +1,6 @@
 package io.skep.control.oneoff;
 
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.Lookups;
 import io.skep.wire.ChangeOneOffTask;
 import io.skep.wire.ContainerSpec;
@@ -12,7 +13,6 @@ import java.util.Map;
 
 /** Derives the spec of a one-off task from its service's, without all that would bring it the service's clients. */
 final class OneOffSpec {
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     private OneOffSpec() {}
 
@@ -36,13 +36,13 @@ final class OneOffSpec {
 
     /** The host name is a DNS name too, and proxies such as Traefik find their backends by container labels. */
     private static void withdraw(ContainerSpec.Builder container) {
-        String stack = container.getLabelsOrDefault(STACK_LABEL, "");
+        String stack = container.getLabelsOrDefault(StackLabels.NAMESPACE, "");
         container
                 .clearHostname()
                 .clearLabels()
                 .setHealthcheck(HealthConfig.newBuilder().addTest("NONE"));
         if (!stack.isEmpty()) {
-            container.putLabels(STACK_LABEL, stack);
+            container.putLabels(StackLabels.NAMESPACE, stack);
         }
         if (container.hasHostOptions()) {
             // The signal that makes a server reload its certificate would end another command.

@@ -2,6 +2,7 @@ package io.skep.control.protect;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.bind.BindSources;
 import io.skep.control.data.HostPathSurvey;
 import io.skep.control.model.Constraints;
@@ -12,7 +13,6 @@ import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.ServiceSlots;
 import io.skep.control.volume.SharedVolumeRules;
-import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -148,7 +148,7 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
                     "it is a volume with o=bind; mount the path itself, as " + host.path() + ":" + host.target());
         } else if (recorded || ofProject || isInCopiedPath(state, host)) {
             return this;
-        } else if (copies.isEmpty() && service.getSpec().getAnnotations().containsLabels(VolumePinner.STACK_LABEL)) {
+        } else if (copies.isEmpty() && service.getSpec().getAnnotations().containsLabels(StackLabels.NAMESPACE)) {
             return as(Need.UNKNOWN, "waiting for its first task");
         } else if (copies.stream().anyMatch(copy -> copy.getState().getTemporary())) {
             return as(Need.NOTHING, "a reboot empties it");

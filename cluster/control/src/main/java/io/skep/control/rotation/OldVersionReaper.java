@@ -2,6 +2,7 @@ package io.skep.control.rotation;
 
 import io.skep.common.StackRecords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.Loop;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -30,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * <p>For each old version it caches one object that needs it, and searches again only when that object releases it.
  */
 public final class OldVersionReaper implements Loop {
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
 
     private record OldVersion(DataKind kind, String id) {}
 
@@ -108,10 +108,10 @@ public final class OldVersionReaper implements Loop {
     }
 
     private static boolean isKeptBy(Annotations record, DataVersion version) {
-        String stack = version.annotations().getLabelsOrDefault(STACK_LABEL, "");
+        String stack = version.annotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
         return record.getLabelsOrDefault(SkepLabel.VERSIONS_KEEP.key(), "").contains(version.id())
                 && StackRecords.isRecord(record.getName())
-                && stack.equals(record.getLabelsOrDefault(STACK_LABEL, ""));
+                && stack.equals(record.getLabelsOrDefault(StackLabels.NAMESPACE, ""));
     }
 
     private static boolean isLive(Task task) {

@@ -1,7 +1,7 @@
 package io.skep.control.update;
 
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.LiveCopies;
 import io.skep.control.model.NodeCapabilities;
@@ -93,7 +93,7 @@ public final class DirectChanges {
     /** Every client that deploys Compose files sets the first label. Those that submit deployments set the second. */
     private static Direct kind(ServiceSpec spec) {
         Annotations service = spec.getAnnotations();
-        return service.containsLabels(StackUpdates.IMAGE_LABEL) && !service.containsLabels(SkepLabel.COMPOSE.key())
+        return service.containsLabels(StackLabels.IMAGE) && !service.containsLabels(SkepLabel.COMPOSE.key())
                 ? Direct.DEPLOYMENT
                 : Direct.EDIT;
     }
@@ -183,6 +183,6 @@ public final class DirectChanges {
     }
 
     private static String stack(ServiceSpec spec) {
-        return spec.getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
+        return spec.getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
     }
 }

@@ -2,6 +2,7 @@ package io.skep.control.update;
 
 import io.skep.apitypes.ErrorCode;
 import io.skep.common.ControlCharacters;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
 import io.skep.control.access.StackUpdatePolicy;
@@ -110,7 +111,7 @@ public final class StackUpdateCommands {
         for (ServiceSpec spec : request.getServicesList()) {
             if (!StackUpdates.stackOf(spec.getAnnotations()).equals(update.getStack())) {
                 throw invalid("service " + spec.getAnnotations().getName() + " needs the label "
-                        + CallerPermissions.STACK_LABEL + "=" + update.getStack());
+                        + StackLabels.NAMESPACE + "=" + update.getStack());
             }
             update.addServices(spec.getAnnotations().getName());
         }

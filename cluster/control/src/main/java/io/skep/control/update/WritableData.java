@@ -2,6 +2,7 @@ package io.skep.control.update;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.VolumeFilePolicy;
 import io.skep.control.model.NodeCapabilities;
@@ -280,7 +281,7 @@ final class WritableData {
                 && MountLabels.keepsVolumes(service.getSpec().getAnnotations().getLabelsMap())
                 && mount.getVolumeOptions()
                         .getLabelsMap()
-                        .equals(Map.of(CallerPermissions.STACK_LABEL, update.getStack()));
+                        .equals(Map.of(StackLabels.NAMESPACE, update.getStack()));
     }
 
     private static boolean needsNoCopy(Service service, String target) {

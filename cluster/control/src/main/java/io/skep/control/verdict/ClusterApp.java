@@ -1,13 +1,13 @@
 package io.skep.control.verdict;
 
 import io.skep.apitypes.finding.Finding;
+import io.skep.common.label.StackLabels;
 import io.skep.control.dependency.DependencyStartup;
 import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.Scheduler;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.ServiceSlots;
-import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -38,7 +38,7 @@ public record ClusterApp(String name, boolean isStack, List<Service> services) {
         state.services().values().stream()
                 .sorted(Comparator.comparing(DisplayFormat::serviceName))
                 .forEach(service -> {
-                    String stack = service.getSpec().getAnnotations().getLabelsOrDefault(VolumePinner.STACK_LABEL, "");
+                    String stack = service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
                     if (stack.isEmpty()) {
                         apps.add(new ClusterApp(DisplayFormat.serviceName(service), false, List.of(service)));
                     } else {

@@ -3,6 +3,7 @@ package io.skep.control.verdict;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
@@ -11,7 +12,6 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.SyncSupport;
-import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Node;
@@ -64,7 +64,7 @@ final class ProtectionAdvice {
     }
 
     private Hint copy(Service service, @Nullable VolumeRecord volume) {
-        String stack = service.getSpec().getAnnotations().getLabelsOrDefault(VolumePinner.STACK_LABEL, "");
+        String stack = service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
         String text = "keep a copy on another node";
         if (nodes.size() < 2) {
             return new Hint("add a second node that runs Skep, to keep a copy there", "");

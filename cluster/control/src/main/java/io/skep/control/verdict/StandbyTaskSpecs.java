@@ -1,9 +1,9 @@
 package io.skep.control.verdict;
 
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.Lookups;
 import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MountData;
-import io.skep.control.volume.VolumePinner;
 import io.skep.store.ClusterState;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Mount;
@@ -54,8 +54,8 @@ public final class StandbyTaskSpecs {
         task.getServiceAnnotationsBuilder()
                 .clearLabels()
                 .putLabels(
-                        VolumePinner.STACK_LABEL,
-                        whole.getServiceAnnotations().getLabelsOrDefault(VolumePinner.STACK_LABEL, ""));
+                        StackLabels.NAMESPACE,
+                        whole.getServiceAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""));
         ContainerSpec.Builder container = task.getSpecBuilder()
                 .clearLogDriver()
                 .getContainerBuilder()

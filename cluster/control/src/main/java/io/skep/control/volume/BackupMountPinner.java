@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.activity.Activities;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
@@ -197,7 +198,7 @@ public final class BackupMountPinner implements Loop {
                 .setName(bind.name())
                 .setUid(ids.nextId())
                 .setGeneration(1)
-                .setStack(service.getSpec().getAnnotations().getLabelsOrDefault(VolumePinner.STACK_LABEL, ""))
+                .setStack(service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""))
                 .setHostPath(bind.hostPath())
                 .setNodeId(node.getId())
                 .setNodeName(VolumeRecords.nodeName(state, node.getId()))

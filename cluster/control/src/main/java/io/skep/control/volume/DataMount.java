@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataUse;
@@ -48,7 +49,7 @@ public record DataMount(
 
     /** A cheap pre-check, which returns false for most tasks without data. */
     public static boolean mayHaveAny(Task task) {
-        return NamedMount.mayHaveAny(task) && task.getServiceAnnotations().containsLabels(VolumePinner.STACK_LABEL);
+        return NamedMount.mayHaveAny(task) && task.getServiceAnnotations().containsLabels(StackLabels.NAMESPACE);
     }
 
     /** Returns the mounts of a task. */
@@ -99,7 +100,7 @@ public record DataMount(
 
     private static DataMount of(Task task, ServiceSpec mode, NamedMount mount) {
         return new DataMount(
-                task.getServiceAnnotations().getLabelsOrDefault(VolumePinner.STACK_LABEL, ""),
+                task.getServiceAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""),
                 task.getServiceAnnotations().getName(),
                 MountLabels.normalized(mount.mount().getTarget()),
                 mount.perSlot() ? task.getSlot() : 0,

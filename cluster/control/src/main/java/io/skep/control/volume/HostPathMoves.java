@@ -3,6 +3,7 @@ package io.skep.control.volume;
 import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -211,7 +212,7 @@ public final class HostPathMoves {
     static List<VolumeRecord> around(ClusterState state, Task task) {
         if (task.getSpec().getContainer().getMountsCount() == 0
                 || state.volumes().size() == 0
-                || !task.getServiceAnnotations().containsLabels(VolumePinner.STACK_LABEL)) {
+                || !task.getServiceAnnotations().containsLabels(StackLabels.NAMESPACE)) {
             return List.of();
         }
         List<VolumeRecord> found = new ArrayList<>();

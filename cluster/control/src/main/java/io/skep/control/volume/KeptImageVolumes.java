@@ -4,6 +4,7 @@ import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.ImageVolumeChange;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
@@ -222,11 +223,11 @@ public final class KeptImageVolumes {
     }
 
     private static Map<String, String> marker(String stack) {
-        return Map.of(VolumePinner.STACK_LABEL, stack);
+        return Map.of(StackLabels.NAMESPACE, stack);
     }
 
     private static String stack(Annotations service) {
-        return service.getLabelsOrDefault(VolumePinner.STACK_LABEL, "");
+        return service.getLabelsOrDefault(StackLabels.NAMESPACE, "");
     }
 
     private static String image(TaskSpec task) {

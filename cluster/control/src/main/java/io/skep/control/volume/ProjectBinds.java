@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.ConvertedBinds;
 import io.skep.store.ClusterState;
@@ -52,7 +53,7 @@ public final class ProjectBinds {
                 ProjectPlacement.check(state, given);
             }
             return given;
-        } else if (!given.getAnnotations().containsLabels(VolumePinner.STACK_LABEL)
+        } else if (!given.getAnnotations().containsLabels(StackLabels.NAMESPACE)
                 || given.getTask().getContainer().getMountsCount() == 0) {
             return given;
         }
@@ -135,7 +136,7 @@ public final class ProjectBinds {
                 if (!use.getProjectDirectory().isEmpty()
                         && use.getState() == DataUse.State.CURRENT
                         && use.getService().equals(service.getName())
-                        && use.getStack().equals(service.getLabelsOrDefault(VolumePinner.STACK_LABEL, ""))) {
+                        && use.getStack().equals(service.getLabelsOrDefault(StackLabels.NAMESPACE, ""))) {
                     Mount mount = Mount.newBuilder()
                             .setType(Mount.Type.BIND)
                             .setSource(data.getSource())

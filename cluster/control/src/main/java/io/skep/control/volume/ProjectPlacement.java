@@ -5,6 +5,7 @@ import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.MountLabels;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.NetworkModes;
@@ -156,7 +157,7 @@ public final class ProjectPlacement {
 
     /** Returns an empty string after a release. Reads all volume records unless the task has its own. */
     private String nodeId() {
-        String stack = service.getLabelsOrDefault(VolumePinner.STACK_LABEL, "");
+        String stack = service.getLabelsOrDefault(StackLabels.NAMESPACE, "");
         return Stream.concat(VolumePlacement.of(state, task).volumes().stream(), state.volumes().values().stream())
                 .filter(volume -> !volume.getHostPath().isEmpty()
                         && volume.getStack().equals(stack)

@@ -2,6 +2,7 @@ package io.skep.control.volume;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.activity.Activities;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Loop;
@@ -41,7 +42,6 @@ import org.jspecify.annotations.Nullable;
  * volume, and one claim per running task of that volume.
  */
 public final class VolumePinner implements Loop {
-    public static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final int EXEMPT_MAX = 1000;
 
     private final IdSource ids;
@@ -206,7 +206,7 @@ public final class VolumePinner implements Loop {
                                         && stackOf(service)
                                                 .equals(mount.getVolumeOptions()
                                                         .getLabelsMap()
-                                                        .get(STACK_LABEL))))
+                                                        .get(StackLabels.NAMESPACE))))
                         .toList());
         check(transaction, now, variant.build());
     }
@@ -295,7 +295,7 @@ public final class VolumePinner implements Loop {
     }
 
     private static String stackOf(Service service) {
-        return service.getSpec().getAnnotations().getLabelsOrDefault(STACK_LABEL, "");
+        return service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "");
     }
 
     private static Map<String, String> labels(NamedMount mount) {
@@ -332,7 +332,7 @@ public final class VolumePinner implements Loop {
         // Only a survey tells whether an external volume has a driver.
         boolean byProtection = !mount.isBind()
                 && ProtectedMounts.lists(service, mount.mount().getTarget())
-                && (labels(mount).containsKey(STACK_LABEL) || !copies(mount).isEmpty());
+                && (labels(mount).containsKey(StackLabels.NAMESPACE) || !copies(mount).isEmpty());
         if (!byPolicy && !byProtection && !mount.isKeptBy(spec)) {
             return false;
         }

@@ -4,6 +4,7 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.common.OldDataAdvice;
 import io.skep.common.ShellWords;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
@@ -54,7 +55,7 @@ public final class VolumePlacement {
 
     /** Another stack may have had a service of the same name. */
     private boolean isOfTasksStack(VolumeRecord volume) {
-        return volume.getStack().equals(task.getServiceAnnotations().getLabelsOrDefault(VolumePinner.STACK_LABEL, ""));
+        return volume.getStack().equals(task.getServiceAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""));
     }
 
     public static VolumePlacement of(ClusterState state, Task task) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
@@ -64,7 +65,7 @@ class AccessGrantsTest {
     private static ServiceSpec.Builder spec(String stack, String name) {
         return ControlFixtures.spec(name, 1)
                 .setAnnotations(
-                        stack.isEmpty() ? name(name) : name(name).putLabels(CallerPermissions.STACK_LABEL, stack));
+                        stack.isEmpty() ? name(name) : name(name).putLabels(StackLabels.NAMESPACE, stack));
     }
 
     private static ServiceSpec.Builder container(Consumer<ContainerSpec.Builder> change) {

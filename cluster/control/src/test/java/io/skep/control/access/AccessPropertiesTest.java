@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
@@ -81,7 +82,7 @@ class AccessPropertiesTest {
 
     private static Annotations.Builder in(String stack, String name) {
         Annotations.Builder annotations = name(name);
-        return stack.isEmpty() ? annotations : annotations.putLabels(CallerPermissions.STACK_LABEL, stack);
+        return stack.isEmpty() ? annotations : annotations.putLabels(StackLabels.NAMESPACE, stack);
     }
 
     private void fill(Transaction transaction) {
@@ -340,7 +341,7 @@ class AccessPropertiesTest {
     }
 
     private static boolean isOfOthers(Annotations annotations) {
-        return !"shop".equals(annotations.getLabelsMap().get(CallerPermissions.STACK_LABEL));
+        return !"shop".equals(annotations.getLabelsMap().get(StackLabels.NAMESPACE));
     }
 
     private static void assertHarmless(Service service) {

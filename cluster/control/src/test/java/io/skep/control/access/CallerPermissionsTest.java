@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.UnknownFieldSet;
+import io.skep.common.label.StackLabels;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
@@ -37,7 +38,7 @@ class CallerPermissionsTest {
 
     private static Annotations stack(String name) {
         return Annotations.newBuilder()
-                .putLabels(CallerPermissions.STACK_LABEL, name)
+                .putLabels(StackLabels.NAMESPACE, name)
                 .build();
     }
 

@@ -2,6 +2,7 @@ package io.skep.control.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.Explainer;
@@ -42,7 +43,7 @@ class DependencyPolicyTest {
         ServiceSpec.Builder spec = ControlFixtures.spec(name, 1)
                 .setReplicatedJob(ReplicatedJob.newBuilder().setTotalCompletions(1));
         spec.getAnnotationsBuilder()
-                .putLabels(CallerPermissions.STACK_LABEL, name.substring(0, name.lastIndexOf('_')))
+                .putLabels(StackLabels.NAMESPACE, name.substring(0, name.lastIndexOf('_')))
                 .putLabels("io.skep.depends-on", dependencies);
         return spec;
     }

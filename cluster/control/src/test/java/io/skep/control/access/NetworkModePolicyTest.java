@@ -8,6 +8,7 @@ import static io.skep.control.NetworkModeCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.NetworkModeCluster;
 import io.skep.wire.Access;
@@ -42,13 +43,13 @@ final class NetworkModePolicyTest {
         for (String stack : List.of("shop", "infra", "bank")) {
             services.run(creation(NetworkSpec.newBuilder()
                     .setAnnotations(
-                            ControlFixtures.name(stack + "_net").putLabels(CallerPermissions.STACK_LABEL, stack))));
+                            ControlFixtures.name(stack + "_net").putLabels(StackLabels.NAMESPACE, stack))));
         }
     }
 
     private static ServiceSpec.Builder inStack(ServiceSpec.Builder spec) {
         String name = spec.getAnnotations().getName();
-        return labelled(spec, CallerPermissions.STACK_LABEL, name.substring(0, name.lastIndexOf('_')));
+        return labelled(spec, StackLabels.NAMESPACE, name.substring(0, name.lastIndexOf('_')));
     }
 
     private String denial(ServiceSpec.Builder spec) {

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
@@ -60,7 +61,7 @@ class OperatorFieldsTest {
     private record Decision(boolean allowed, String value) {}
 
     private static Annotations.Builder own() {
-        return name("shop_x").putLabels(CallerPermissions.STACK_LABEL, "shop");
+        return name("shop_x").putLabels(StackLabels.NAMESPACE, "shop");
     }
 
     @BeforeEach

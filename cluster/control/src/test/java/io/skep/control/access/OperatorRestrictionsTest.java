@@ -7,6 +7,7 @@ import static io.skep.control.ControlFixtures.task;
 import static io.skep.control.ControlFixtures.world;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
@@ -54,7 +55,7 @@ class OperatorRestrictionsTest {
 
     private static ServiceSpec.Builder spec(String name) {
         ServiceSpec.Builder spec = ControlFixtures.spec(name, 1);
-        spec.setAnnotations(name(name).putLabels(CallerPermissions.STACK_LABEL, "shop"));
+        spec.setAnnotations(name(name).putLabels(StackLabels.NAMESPACE, "shop"));
         return spec;
     }
 

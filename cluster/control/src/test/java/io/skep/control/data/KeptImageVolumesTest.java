@@ -3,7 +3,7 @@ package io.skep.control.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.volume.AnonymousVolumes;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.KeptImageVolumes;
@@ -73,7 +73,7 @@ final class KeptImageVolumesTest {
         record.getSpecBuilder()
                 .getAnnotationsBuilder()
                 .setName("shop_skep-rollback-1")
-                .putLabels(CallerPermissions.STACK_LABEL, "shop")
+                .putLabels(StackLabels.NAMESPACE, "shop")
                 .putLabels(SkepLabel.DEPLOY_UNFINISHED.key(), "true");
         shop.cluster.change(transaction -> transaction.put(Kind.CONFIG, record.build()));
         update(fromDocker().setAnnotations(fromSkep().getAnnotations()));
@@ -125,7 +125,7 @@ final class KeptImageVolumesTest {
                 if (how.equals("deleted")) {
                     assertThat(shop.forget("shop_db.1.anonymous-data")).isNull();
                 } else {
-                    again.getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "other");
+                    again.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "other");
                 }
                 shop.deploy(again);
             }
@@ -180,7 +180,7 @@ final class KeptImageVolumesTest {
                 .getContainerBuilder()
                 .getMountsBuilder(0)
                 .getVolumeOptionsBuilder()
-                .putLabels(CallerPermissions.STACK_LABEL, "shop");
+                .putLabels(StackLabels.NAMESPACE, "shop");
         return label(label(spec, SkepLabel.VOLUMES, "keep"), SkepLabel.COMPOSE, "true");
     }
 

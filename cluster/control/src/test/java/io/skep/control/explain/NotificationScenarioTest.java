@@ -7,9 +7,9 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.NotificationCommands;
 import io.skep.control.model.DumpFailure;
 import io.skep.control.model.Lookups;
@@ -69,7 +69,7 @@ class NotificationScenarioTest {
     private static Service.Builder service(String name, String host) {
         Service.Builder service = ControlFixtures.service(name, 1);
         service.getSpecBuilder().getTaskBuilder().getPlacementBuilder().addConstraints("node.hostname==" + host);
-        service.getSpecBuilder().getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, name);
+        service.getSpecBuilder().getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, name);
         return service;
     }
 
@@ -240,7 +240,7 @@ class NotificationScenarioTest {
     @Test
     void problemsResolutionsAndNoticesLinkToTheirApp() {
         Service.Builder web = service("web", "oak");
-        web.getSpecBuilder().getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "my shop/@all");
+        web.getSpecBuilder().getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "my shop/@all");
         create(web);
         report(Severity.WARNING, "without a dashboard");
         after(300);

@@ -3,9 +3,9 @@ package io.skep.control.exposure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.proxy.ProxyLabels;
 import io.skep.control.volume.node.VolumeOperations;
@@ -66,7 +66,7 @@ final class RoutedStack {
 
     static ServiceSpec.Builder spec(String name, String image, String words) {
         ServiceSpec.Builder spec = ControlFixtures.spec("shop_" + name, 1);
-        spec.getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "shop");
+        spec.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         spec.getTaskBuilder().getContainerBuilder().setImage(image);
         for (String word : ((words.contains("=") ? "host=a.org port=80 " : "") + words).split(" ", -1)) {
             String[] parts = word.split("[=:]", -1);

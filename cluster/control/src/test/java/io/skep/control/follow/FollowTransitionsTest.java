@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Message;
 import io.skep.apitypes.finding.Finding;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.command.CommandAuthorizer;
@@ -149,7 +150,7 @@ class FollowTransitionsTest {
         web.getSpecBuilder()
                 .getAnnotationsBuilder()
                 .setName("shop_web")
-                .putLabels(CallerPermissions.STACK_LABEL, "shop");
+                .putLabels(StackLabels.NAMESPACE, "shop");
         ContainerSpec.Builder container = web.getSpecBuilder().getTaskBuilder().getContainerBuilder();
         container.setImage("web:2");
         put(Kind.SERVICE, web.build());
@@ -413,7 +414,7 @@ class FollowTransitionsTest {
         web.getSpecBuilder()
                 .getAnnotationsBuilder()
                 .setName("shop_web")
-                .putLabels(CallerPermissions.STACK_LABEL, "shop")
+                .putLabels(StackLabels.NAMESPACE, "shop")
                 .putLabels(SkepLabel.UPDATE.key(), "patch");
         ContainerSpec.Builder container = web.getSpecBuilder()
                 .getTaskBuilder()

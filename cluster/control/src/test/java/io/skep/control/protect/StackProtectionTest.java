@@ -3,6 +3,7 @@ package io.skep.control.protect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.activity.Activity;
@@ -14,7 +15,6 @@ import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.Replicas;
-import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.replica.PeriodicCluster;
 import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.ClusterState;
@@ -95,7 +95,7 @@ final class StackProtectionTest {
 
     private static ServiceSpec.Builder spec(String name, Mount.Type type, String source) {
         ServiceSpec.Builder spec = ControlFixtures.service(name, 1).getSpecBuilder();
-        spec.getAnnotationsBuilder().putLabels(VolumePinner.STACK_LABEL, "shop");
+        spec.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         Mount.Builder mount = spec.getTaskBuilder()
                 .getContainerBuilder()
                 .addMountsBuilder()
@@ -103,7 +103,7 @@ final class StackProtectionTest {
                 .setSource(source)
                 .setTarget("/data");
         if (type == Mount.Type.VOLUME) {
-            mount.getVolumeOptionsBuilder().putLabels(VolumePinner.STACK_LABEL, "shop");
+            mount.getVolumeOptionsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         }
         return spec;
     }
@@ -366,7 +366,7 @@ final class StackProtectionTest {
     void aDependencyInAnotherStackIsCovered() {
         for (String name : List.of("needed", "unrelated")) {
             ServiceSpec.Builder spec = spec(name, Mount.Type.VOLUME, name);
-            spec.getAnnotationsBuilder().putLabels(VolumePinner.STACK_LABEL, "base");
+            spec.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "base");
             create(spec);
         }
         ServiceSpec.Builder app = inPlace();

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestLeader;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.explain.ProxyStatus;
 import io.skep.control.model.Lookups;
 import io.skep.control.orchestrator.TaskFreshness;
@@ -418,7 +418,7 @@ final class ProxyRoutesTest {
     private static ServiceSpec.Builder spec(String name, String hosts, String... labels) {
         ServiceSpec.Builder spec = ControlFixtures.spec(name, 1);
         spec.getAnnotationsBuilder()
-                .putLabels(CallerPermissions.STACK_LABEL, name.substring(0, name.indexOf('_')))
+                .putLabels(StackLabels.NAMESPACE, name.substring(0, name.indexOf('_')))
                 .putLabels(SkepLabel.PROXY_HOST.key(), hosts)
                 .putLabels("io.skep.proxy.port", "80");
         for (String label : labels) {

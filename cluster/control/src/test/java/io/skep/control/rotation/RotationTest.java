@@ -3,9 +3,9 @@ package io.skep.control.rotation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.access.CallerPermissions;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Access;
@@ -79,7 +79,7 @@ final class RotationTest {
     }
 
     private static Annotations.Builder inShop(String name) {
-        return ControlFixtures.name(name).putLabels(CallerPermissions.STACK_LABEL, "shop");
+        return ControlFixtures.name(name).putLabels(StackLabels.NAMESPACE, "shop");
     }
 
     private Service.Builder user(String name, int replicas) {

@@ -3,9 +3,9 @@ package io.skep.control.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.activity.Activities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.volume.node.VolumeOperations;
@@ -384,7 +384,7 @@ final class LiveCopyTest {
 
     private static ServiceSpec.Builder spec(String name, String image) {
         ServiceSpec.Builder spec = ControlFixtures.spec("shop_" + name, 1);
-        spec.getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "shop");
+        spec.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         spec.getTaskBuilder()
                 .getContainerBuilder()
                 .setImage(image)

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.explain.StackUpdateFindings;
 import io.skep.control.isolation.StackIsolation;
 import io.skep.control.model.Lookups;
@@ -597,6 +597,6 @@ final class PlainDeploymentTest {
     }
 
     private static Annotations.Builder owned(String name) {
-        return Annotations.newBuilder().setName(name).putLabels(CallerPermissions.STACK_LABEL, "shop");
+        return Annotations.newBuilder().setName(name).putLabels(StackLabels.NAMESPACE, "shop");
     }
 }

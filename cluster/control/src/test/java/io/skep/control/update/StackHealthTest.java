@@ -3,9 +3,9 @@ package io.skep.control.update;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.JudgedTasks;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
@@ -697,7 +697,7 @@ final class StackHealthTest {
                     .setTarget("/data");
             label(spec, SkepLabel.VOLUMES.key(), "keep");
         }
-        return label(spec, CallerPermissions.STACK_LABEL, "shop");
+        return label(spec, StackLabels.NAMESPACE, "shop");
     }
 
     private static ServiceSpec.Builder label(ServiceSpec.Builder spec, String key, String value) {

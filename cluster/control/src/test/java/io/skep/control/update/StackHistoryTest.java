@@ -9,9 +9,9 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.common.NodeCondition;
 import io.skep.common.SpaceShortage;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.explain.RecentDeployments;
 import io.skep.control.follow.StackDrift;
 import io.skep.control.model.SpecFingerprints;
@@ -443,7 +443,7 @@ final class StackHistoryTest {
         edit(ControlFixtures.spec("single", 1));
         assertThat(cluster.state().stackUpdates().size()).isEqualTo(1);
         ServiceSpec.Builder moved = ControlFixtures.spec("single", 1);
-        moved.getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "trial");
+        moved.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "trial");
         edit(moved);
         assertThat(StackUpdates.history(cluster.state(), "trial")).hasSize(1);
         remove("single");
@@ -869,7 +869,7 @@ final class StackHistoryTest {
                 .setCreateSecret(CreateSecretRequest.newBuilder()
                         .setSpec(SecretSpec.newBuilder()
                                 .setAnnotations(ControlFixtures.name("shop_key")
-                                        .putLabels(CallerPermissions.STACK_LABEL, "shop"))
+                                        .putLabels(StackLabels.NAMESPACE, "shop"))
                                 .setData(ByteString.copyFromUtf8("key")))));
     }
 
@@ -917,7 +917,7 @@ final class StackHistoryTest {
 
     private static ServiceSpec.Builder stateless(String name, String image) {
         ServiceSpec.Builder spec = ControlFixtures.spec("shop_" + name, 1);
-        spec.getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "shop");
+        spec.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         spec.getTaskBuilder().getContainerBuilder().setImage(image);
         return spec;
     }

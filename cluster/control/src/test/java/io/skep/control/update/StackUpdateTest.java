@@ -7,6 +7,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.access.AuthorizedView;
@@ -407,7 +408,7 @@ final class StackUpdateTest {
 
         Mount.Builder mount = agent.getTaskBuilder().getContainerBuilder().addMountsBuilder();
         mount.setType(Mount.Type.VOLUME).setTarget("/cache");
-        mount.getVolumeOptionsBuilder().putLabels(CallerPermissions.STACK_LABEL, "shop");
+        mount.getVolumeOptionsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         run(start(labelled(agent, SkepLabel.VOLUMES.key(), "keep"), db(BROKEN)));
         reach(Phase.ROLLED_BACK);
         assertThat(UpdateText.details(cluster.state(), update()))
@@ -419,7 +420,7 @@ final class StackUpdateTest {
         Command.Builder network = Command.newBuilder();
         network.getCreateNetworkBuilder().getSpecBuilder().setAnnotations(ControlFixtures.name("backend"));
         run(network);
-        ServiceSpec.Builder postgres = labelled(db("postgres:1"), CallerPermissions.STACK_LABEL, "pg");
+        ServiceSpec.Builder postgres = labelled(db("postgres:1"), StackLabels.NAMESPACE, "pg");
         postgres.getAnnotationsBuilder().setName("pg_db");
         postgres.getTaskBuilder().getContainerBuilder().getMountsBuilder(0).setSource("pg_data");
         postgres.getTaskBuilder().addNetworksBuilder().setTarget("backend");
@@ -918,7 +919,7 @@ final class StackUpdateTest {
     private static ServiceSpec.Builder spec(String name, String image) {
         ServiceSpec.Builder spec = ControlFixtures.spec("shop_" + name, 1);
         spec.getTaskBuilder().getContainerBuilder().setImage(image);
-        return labelled(spec, CallerPermissions.STACK_LABEL, "shop");
+        return labelled(spec, StackLabels.NAMESPACE, "shop");
     }
 
     private static ServiceSpec.Builder labelled(ServiceSpec.Builder spec, String key, String value) {

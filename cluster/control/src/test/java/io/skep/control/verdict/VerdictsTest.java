@@ -11,12 +11,12 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.NodeCondition;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.explain.DataFindings;
 import io.skep.control.explain.ReplicaFindings;
 import io.skep.control.model.Lookups;
 import io.skep.control.volume.PeriodicCopies;
-import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.replica.PeriodicCluster;
 import io.skep.control.volume.replica.ReplicatedCluster;
 import io.skep.store.ClusterState;
@@ -131,7 +131,7 @@ final class VerdictsTest {
     @Test
     void aDependencyInAnotherStackCounts() {
         nodes.deploy("db", "pinned", "data");
-        nodes.update("db", spec -> spec.getAnnotationsBuilder().putLabels(VolumePinner.STACK_LABEL, "base"));
+        nodes.update("db", spec -> spec.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "base"));
         nodes.deploy("web", "replicated", "uploads");
         dependOnDatabase();
         nodes.settle();

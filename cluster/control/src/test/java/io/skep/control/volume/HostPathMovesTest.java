@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
@@ -57,7 +57,7 @@ final class HostPathMovesTest {
         Service.Builder service = ControlFixtures.service(name, 1);
         service.getSpecBuilder()
                 .getAnnotationsBuilder()
-                .putLabels(CallerPermissions.STACK_LABEL, "shop")
+                .putLabels(StackLabels.NAMESPACE, "shop")
                 .putLabels(label, "/data");
         service.getSpecBuilder()
                 .getTaskBuilder()
@@ -152,7 +152,7 @@ final class HostPathMovesTest {
     void aMoveSparesTheFilesOfAStoppedServiceOnItsTarget() {
         deploy("app", "/srv/app", MANAGED);
         Service.Builder twin = service("twin", "/srv/app", "other");
-        twin.getSpecBuilder().getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "staging");
+        twin.getSpecBuilder().getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "staging");
         twin.getSpecBuilder().getTaskBuilder().getPlacementBuilder().setConstraints(0, "node.id==b");
         cluster.create(twin);
         settle();
@@ -196,7 +196,7 @@ final class HostPathMovesTest {
                 .addRulesBuilder()
                 .setSubject("operator")
                 .setRole(Role.OPERATOR)
-                .addLabels(CallerPermissions.STACK_LABEL + "=shop");
+                .addLabels(StackLabels.NAMESPACE + "=shop");
         cluster.change(transaction -> transaction.put(Kind.CLUSTER, restricted.build()));
         assertThat(cluster.rejection(
                         safeUpdate().setCaller(ApiCaller.newBuilder().setName("operator"))))
@@ -206,7 +206,7 @@ final class HostPathMovesTest {
 
     private static Command.Builder safeUpdate() {
         ServiceSpec.Builder web = ControlFixtures.service("shop_web", 1).getSpecBuilder();
-        web.getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, "shop");
+        web.getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         Command.Builder command = Command.newBuilder();
         command.getChangeStackUpdateBuilder().setStack("shop").getStartBuilder().addServices(web);
         return command;

@@ -1,6 +1,7 @@
 package io.skep.manager.dispatcher;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
@@ -30,8 +31,6 @@ import org.jspecify.annotations.Nullable;
  * ports, a name label or a proxy route. No other service data leaves the managers.
  */
 final class LanDnsNames {
-
-    private static final String STACK = "com.docker.stack.namespace";
 
     private LanDnsNames() {}
 
@@ -78,7 +77,7 @@ final class LanDnsNames {
             }
             ClusterNames.Service.Builder told = names.addServicesBuilder()
                     .setName(spec.getAnnotations().getName())
-                    .setStack(spec.getAnnotations().getLabelsOrDefault(STACK, ""))
+                    .setStack(spec.getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""))
                     .addAllOwnNames(own);
             if (publishesOnlyHostPorts(spec)) {
                 told.setOnlyThere(true);

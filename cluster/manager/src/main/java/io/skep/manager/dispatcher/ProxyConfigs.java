@@ -1,5 +1,6 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.common.label.StackLabels;
 import io.skep.control.certificate.CertificateSources;
 import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.isolation.StackIsolation;
@@ -122,7 +123,7 @@ final class ProxyConfigs {
                 route.setProbe(probe);
             }
             if (service != null) {
-                route.setStack(service.getSpec().getAnnotations().getLabelsOrDefault("com.docker.stack.namespace", ""));
+                route.setStack(service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""));
             }
             route.setMaintenance(StackIsolation.isInMaintenance(state, route.getServiceId()));
             if (isOnHost(route)) {

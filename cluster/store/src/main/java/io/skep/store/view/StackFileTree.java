@@ -2,6 +2,7 @@ package io.skep.store.view;
 
 import io.skep.common.files.ShippedFiles;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.Config;
@@ -21,7 +22,6 @@ import java.util.TreeSet;
 /** A shipped file tree of a stack. The static methods find those that a cluster state refers to. */
 public record StackFileTree(String stack, String digest) {
 
-    private static final String STACK_LABEL = "com.docker.stack.namespace";
     private static final Comparator<StackFileTree> ORDER =
             Comparator.comparing(StackFileTree::stack).thenComparing(StackFileTree::digest);
 
@@ -105,7 +105,7 @@ public record StackFileTree(String stack, String digest) {
     }
 
     private static void add(Set<StackFileTree> trees, Annotations owner, String digest) {
-        String stack = owner.getLabelsOrDefault(STACK_LABEL, "");
+        String stack = owner.getLabelsOrDefault(StackLabels.NAMESPACE, "");
         if (!stack.isEmpty() && ShippedFiles.isDigest(digest)) {
             trees.add(new StackFileTree(stack, digest));
         }

@@ -2,6 +2,7 @@ package io.skep.engine.log;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.Times;
+import io.skep.common.label.StackLabels;
 import io.skep.engine.record.LogQuery;
 import io.skep.engine.record.LogSeries;
 import io.skep.engine.record.TaskRun;
@@ -13,8 +14,6 @@ import java.util.Locale;
 public final class LogFilter {
     /** The name of the proxy's request log, which no stack or service can have. */
     public static final String REQUEST_LOG = "proxy:requests";
-
-    static final String STACK_LABEL = "com.docker.stack.namespace";
 
     /** The length of the IDs in listings. */
     private static final int ID_PREFIX_MIN = 12;
@@ -38,7 +37,7 @@ public final class LogFilter {
 
     /** Returns the query's names that select a task, by its own name or ID, its service's, or its stack's name. */
     public List<String> matchedNames(LogSeries series, String taskId) {
-        String stack = series.getServiceLabelsOrDefault(STACK_LABEL, "");
+        String stack = series.getServiceLabelsOrDefault(StackLabels.NAMESPACE, "");
         List<String> own = List.of(
                 series.getServiceName(),
                 "service:" + series.getServiceName(),

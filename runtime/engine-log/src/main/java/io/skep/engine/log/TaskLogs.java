@@ -1,5 +1,6 @@
 package io.skep.engine.log;
 
+import io.skep.common.label.StackLabels;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.LogQuery;
@@ -112,9 +113,9 @@ public final class TaskLogs {
                 .setName(labels.getOrDefault(LABEL + "task.name", "").replace("." + taskId, ""))
                 .putAllServiceLabels(container.getOrigin().getServiceLabelsMap());
         // The containers of earlier releases have only their own labels.
-        String stack = labels.get(LogFilter.STACK_LABEL);
+        String stack = labels.get(StackLabels.NAMESPACE);
         if (!container.hasOrigin() && stack != null && series.getServiceName().startsWith(stack + "_")) {
-            series.putServiceLabels(LogFilter.STACK_LABEL, stack);
+            series.putServiceLabels(StackLabels.NAMESPACE, stack);
         }
         TaskRun.Builder run = TaskRun.newBuilder()
                 .setSeries(series)

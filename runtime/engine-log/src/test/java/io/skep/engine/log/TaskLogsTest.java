@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.skep.common.OutputStreamKind;
 import io.skep.common.Times;
+import io.skep.common.label.StackLabels;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;
@@ -60,8 +61,8 @@ class TaskLogsTest {
                     .putLabels("com.docker.swarm.task.name", "shop_" + service + "." + slot + "." + id)
                     .putLabels("com.docker.swarm.service.id", "id-" + service)
                     .putLabels("com.docker.swarm.service.name", "shop_" + service)
-                    .putLabels(LogFilter.STACK_LABEL, "bank");
-            record.getOriginBuilder().putServiceLabels(LogFilter.STACK_LABEL, "shop");
+                    .putLabels(StackLabels.NAMESPACE, "bank");
+            record.getOriginBuilder().putServiceLabels(StackLabels.NAMESPACE, "shop");
             record.getStateBuilder().setStartedAt(Times.of(now));
             logs.add(log, record::build);
         }

@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.skep.api.backend.ObjectLookup;
 import io.skep.api.backend.TaskContainers;
 import io.skep.api.http.ApiException;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
@@ -151,7 +152,7 @@ final class AccessCheck {
         }
         if (type.equals("stack")) {
             Annotations stack = Annotations.newBuilder()
-                    .putLabels(CallerPermissions.STACK_LABEL, name)
+                    .putLabels(StackLabels.NAMESPACE, name)
                     .build();
             return atLeast(
                     permissions, permissions.roleFor(stack), READ_VERBS.contains(verb) ? Role.VIEWER : Role.OPERATOR);
@@ -231,7 +232,7 @@ final class AccessCheck {
         String refusal = of(permissions, create(annotations));
         for (int end = name.length(); refusal != null && end > 0; end = name.lastIndexOf('_', end - 1)) {
             refusal = of(
-                    permissions, create(annotations.putLabels(CallerPermissions.STACK_LABEL, name.substring(0, end))));
+                    permissions, create(annotations.putLabels(StackLabels.NAMESPACE, name.substring(0, end))));
         }
         return refusal;
     }

@@ -9,7 +9,7 @@ import io.skep.apitypes.job.JobDetails;
 import io.skep.apitypes.job.JobDetails.RunState;
 import io.skep.apitypes.job.JobRoutes;
 import io.skep.common.Times;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.job.HandledTimes;
 import io.skep.control.job.JobRuns;
 import io.skep.control.job.JobSchedule;
@@ -80,7 +80,7 @@ public final class JobEndpoints {
         return new JobDetails(
                 job.getId(),
                 DisplayFormat.serviceName(job),
-                job.getSpec().getAnnotations().getLabelsOrDefault(CallerPermissions.STACK_LABEL, ""),
+                job.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""),
                 job.getSpec().hasGlobalJob() ? "global-job" : "replicated-job",
                 schedule == null ? "" : schedule.expression(),
                 schedule == null ? null : schedule.timeZone(),

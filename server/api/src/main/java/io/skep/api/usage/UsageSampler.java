@@ -1,6 +1,6 @@
 package io.skep.api.usage;
 
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerUsage;
@@ -113,7 +113,7 @@ public final class UsageSampler {
                 .setKind(SERVICE)
                 .setName(name)
                 .setService(name)
-                .setStack(labels.getOrDefault(CallerPermissions.STACK_LABEL, ""))
+                .setStack(labels.getOrDefault(StackLabels.NAMESPACE, ""))
                 .build();
     }
 }

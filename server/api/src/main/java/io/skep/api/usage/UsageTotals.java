@@ -1,5 +1,6 @@
 package io.skep.api.usage;
 
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -53,7 +54,7 @@ final class UsageTotals {
                 && (stack.isEmpty()
                         || stack.equals(service.getSpec()
                                 .getAnnotations()
-                                .getLabelsOrDefault(CallerPermissions.STACK_LABEL, "")));
+                                .getLabelsOrDefault(StackLabels.NAMESPACE, "")));
     }
 
     synchronized UsageBlock toBlock() {

@@ -16,6 +16,7 @@ import io.skep.apitypes.files.VolumeComparison.Difference;
 import io.skep.apitypes.files.VolumeComparison.Reason;
 import io.skep.apitypes.files.VolumeComparison.Shipped;
 import io.skep.common.files.FileTreeReader;
+import io.skep.common.label.StackLabels;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
@@ -79,7 +80,7 @@ final class VolumeComparisonEndpoints {
         return volume.getStack().equals(stack)
                 || state.tasksOfVolume(volume.getName()).stream()
                         .anyMatch(task -> stack.equals(
-                                task.getServiceAnnotations().getLabelsOrDefault("com.docker.stack.namespace", "")));
+                                task.getServiceAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "")));
     }
 
     private static VolumeComparison compare(Call call, EngineProvider engineProvider)

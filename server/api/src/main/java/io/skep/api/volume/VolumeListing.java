@@ -8,7 +8,7 @@ import io.skep.apitypes.volume.VolumeDetails.HoldCode;
 import io.skep.apitypes.volume.VolumeDetails.Mount;
 import io.skep.common.Times;
 import io.skep.common.files.ShippedFiles;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.Nodes;
 import io.skep.control.volume.DataRecords;
@@ -229,7 +229,7 @@ final class VolumeListing {
 
     private @Nullable String stack(String name, @Nullable VolumeRecord volume) {
         return (volume == null ? labelsOfCopies(name) : Stream.of(volume.getLabelsMap()))
-                .map(labels -> labels.getOrDefault(CallerPermissions.STACK_LABEL, ""))
+                .map(labels -> labels.getOrDefault(StackLabels.NAMESPACE, ""))
                 .max(Comparator.naturalOrder())
                 .orElse(null);
     }

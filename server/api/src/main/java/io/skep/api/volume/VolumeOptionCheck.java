@@ -4,7 +4,7 @@ import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.stack.StackCheckResult.Rejection;
 import io.skep.common.ShellWords;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.engine.volume.Volumes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -80,7 +80,7 @@ final class VolumeOptionCheck {
         return service.getSpec().getTask().getContainer().getMountsList().stream()
                 .filter(mount -> mount.getType() == Mount.Type.VOLUME
                         && !mount.getSource().isEmpty()
-                        && mount.getVolumeOptions().containsLabels(CallerPermissions.STACK_LABEL));
+                        && mount.getVolumeOptions().containsLabels(StackLabels.NAMESPACE));
     }
 
     /** As in Compose, a volume that somebody else has created is used as it is. */
@@ -88,8 +88,8 @@ final class VolumeOptionCheck {
         return wanted.changed()
                 || wanted.mount()
                         .getVolumeOptions()
-                        .getLabelsOrThrow(CallerPermissions.STACK_LABEL)
-                        .equals(volume.getLabelsMap().get(CallerPermissions.STACK_LABEL));
+                        .getLabelsOrThrow(StackLabels.NAMESPACE)
+                        .equals(volume.getLabelsMap().get(StackLabels.NAMESPACE));
     }
 
     /** Returns the keys of the Compose file that differ. Their values may be passwords. */

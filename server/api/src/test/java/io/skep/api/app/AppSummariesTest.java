@@ -8,6 +8,7 @@ import io.skep.apitypes.app.AppSummary.BackupState;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.usage.AppAvailability.State;
 import io.skep.common.Times;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.verdict.VerdictCache;
 import io.skep.store.ClusterState;
@@ -117,7 +118,7 @@ class AppSummariesTest {
         service.getSpecBuilder().getTaskBuilder().getContainerBuilder().setImage("app:1");
         service.getSpecBuilder().getAnnotationsBuilder().setName(name);
         if (!stack.isEmpty()) {
-            service.getSpecBuilder().getAnnotationsBuilder().putLabels(CallerPermissions.STACK_LABEL, stack);
+            service.getSpecBuilder().getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, stack);
         }
         services.add(service);
         return service;

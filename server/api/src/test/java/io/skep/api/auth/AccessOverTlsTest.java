@@ -18,6 +18,7 @@ import io.skep.certs.api.CertificateDirectory;
 import io.skep.certs.api.CertificateOptions;
 import io.skep.certs.api.HostAddress;
 import io.skep.certs.tls.TlsMaterial;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.CommandException;
 import io.skep.store.FeatureLevel;
@@ -189,7 +190,7 @@ class AccessOverTlsTest {
     private static Annotations in(String stack, String name) {
         return Annotations.newBuilder()
                 .setName(stack + "_" + name)
-                .putLabels(CallerPermissions.STACK_LABEL, stack)
+                .putLabels(StackLabels.NAMESPACE, stack)
                 .build();
     }
 
@@ -298,7 +299,7 @@ class AccessOverTlsTest {
 
     /** Returns a request body that an operator of the stack shop may send. */
     private static String body(String route) {
-        String named = "\"Name\": \"shop_new\", \"Labels\": {\"" + CallerPermissions.STACK_LABEL + "\": \"shop\"}";
+        String named = "\"Name\": \"shop_new\", \"Labels\": {\"" + StackLabels.NAMESPACE + "\": \"shop\"}";
         return switch (route) {
             case "POST /services/create", "POST /services/{id}/update" ->
                 "{" + named + ", \"TaskTemplate\": {\"ContainerSpec\": {\"Image\": \"web:1\"}}}";
@@ -386,7 +387,7 @@ class AccessOverTlsTest {
         assertThat(post("root", "/skep/volume-policy", "{'Policy': 'pinned'}").status())
                 .isEqualTo(200);
         for (String stack : List.of("shop", "bank")) {
-            String spec = "{'Name': 'S_db', 'Labels': {'" + CallerPermissions.STACK_LABEL + "': 'S'}, 'TaskTemplate':"
+            String spec = "{'Name': 'S_db', 'Labels': {'" + StackLabels.NAMESPACE + "': 'S'}, 'TaskTemplate':"
                     + " {'ContainerSpec': {'Image': 'db:1', 'Mounts': [{'Type': 'volume', 'Source': 'S_data', 'Target': '/data'}]}}}";
             assertThat(post(
                                     stack.equals("shop") ? "otto" : "root",
@@ -438,7 +439,7 @@ class AccessOverTlsTest {
                 .getVersion()
                 .getIndex();
         String ephemeral =
-                "{'Name': 'shop_db', 'Labels': {'" + CallerPermissions.STACK_LABEL + "': 'shop'}, 'TaskTemplate':"
+                "{'Name': 'shop_db', 'Labels': {'" + StackLabels.NAMESPACE + "': 'shop'}, 'TaskTemplate':"
                         + " {'ContainerSpec': {'Image': 'db:1', 'Mounts': [{'Type': 'volume', 'Source': 'shop_data', 'Target': '/data',"
                         + " 'VolumeOptions': {'Labels': {'io.skep.volume': 'ephemeral'}}}]}}}";
 
@@ -597,7 +598,7 @@ class AccessOverTlsTest {
 
     @Test
     void anOperatorNeitherRunsNorInspectsTheImagesOfAnotherStack() throws Exception {
-        String create = "{'Name': 'shop_x', 'Labels': {'" + CallerPermissions.STACK_LABEL
+        String create = "{'Name': 'shop_x', 'Labels': {'" + StackLabels.NAMESPACE
                 + "': 'shop'}, 'TaskTemplate': {'ContainerSpec': {'Image': 'localhost:5000/%s/app:1'}}}";
         String distribution = "GET /distribution/{name...}/json";
         for (Response answer : List.of(

@@ -10,7 +10,7 @@ import io.skep.api.FakeNode;
 import io.skep.api.ListenAddress;
 import io.skep.api.SocketApi;
 import io.skep.certs.swarm.RootCertificateAuthority;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.store.Kind;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
@@ -98,7 +98,7 @@ class ViewerSocketClientsTest {
             server.listen(new ListenAddress.Unix(administrators, ""));
             SocketApi administrator = new SocketApi(administrators);
             String label =
-                    "\"Labels\": {\"" + CallerPermissions.STACK_LABEL + "\": \"shop\", \"traefik.enable\": \"true\"}";
+                    "\"Labels\": {\"" + StackLabels.NAMESPACE + "\": \"shop\", \"traefik.enable\": \"true\"}";
             administrator.send(
                     "POST",
                     "/networks/create",

@@ -8,7 +8,7 @@ import io.skep.common.Digests;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTreeWriter;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.Annotations;
 import io.skep.wire.Command;
@@ -73,7 +73,7 @@ record TestTree(String stack, List<String> parts) {
     }
 
     Annotations.Builder annotations(String name) {
-        return Annotations.newBuilder().setName(name).putLabels(CallerPermissions.STACK_LABEL, stack);
+        return Annotations.newBuilder().setName(name).putLabels(StackLabels.NAMESPACE, stack);
     }
 
     TaskSpec mounted() {

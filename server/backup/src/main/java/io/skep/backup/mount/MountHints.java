@@ -3,6 +3,7 @@ package io.skep.backup.mount;
 import io.skep.apitypes.finding.Hint;
 import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.BackupLabels;
@@ -113,7 +114,7 @@ final class MountHints {
     }
 
     private String inStackFile() {
-        return service.getSpec().getAnnotations().containsLabels("com.docker.stack.namespace")
+        return service.getSpec().getAnnotations().containsLabels(StackLabels.NAMESPACE)
                 ? " (also add the label to the stack's file)"
                 : "";
     }

@@ -9,6 +9,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.JsonView;
 import io.skep.common.adopt.AdoptionRequest;
 import io.skep.common.adopt.AdoptionStage;
+import io.skep.common.label.StackLabels;
 import io.skep.config.Configuration;
 import io.skep.http.BridgeNetworks;
 import io.skep.http.DockerSnapshot;
@@ -312,7 +313,7 @@ final class ComposeHostSwitch {
                     records.read(AdoptionRecords.IMAGES).texts().values();
             Set<String> projects = snapshot().projects().keySet();
             for (JsonView container : skepContainers()) {
-                String stack = container.text("Labels", "com.docker.stack.namespace");
+                String stack = container.text("Labels", StackLabels.NAMESPACE);
                 if (projects.contains(stack) && !adopted.contains(container.text("ImageID"))) {
                     throw new IOException("stack " + stack + " has run another image since the adoption" + advice);
                 }

@@ -4,7 +4,7 @@ import io.skep.backup.run.BackupStatus;
 import io.skep.backup.run.BackupStatus.Step;
 import io.skep.backup.state.LocalBackups;
 import io.skep.common.NodeCondition;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.explain.ClusterConditions;
 import io.skep.control.explain.QuorumStatus;
 import io.skep.control.explain.ServiceHealth;
@@ -177,7 +177,7 @@ final class ClusterMetrics {
                                 "stack",
                                 service.getSpec()
                                         .getAnnotations()
-                                        .getLabelsOrDefault(CallerPermissions.STACK_LABEL, ""));
+                                        .getLabelsOrDefault(StackLabels.NAMESPACE, ""));
     }
 
     private MetricLabels labels(Node node) {

@@ -1,6 +1,6 @@
 package io.skep.daemon.metrics;
 
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerUsage;
 import io.skep.engine.container.ContainerUsage.BlockIo;
@@ -27,7 +27,7 @@ final class ContainerMetrics {
     private static final List<Map.Entry<String, String>> EXPORTED_LABELS = Stream.of(
                     "com.docker.compose.project",
                     "com.docker.compose.service",
-                    CallerPermissions.STACK_LABEL,
+                    StackLabels.NAMESPACE,
                     "com.docker.swarm.node.id",
                     "com.docker.swarm.service.id",
                     "com.docker.swarm.service.name",

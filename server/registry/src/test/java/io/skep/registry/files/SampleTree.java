@@ -7,7 +7,7 @@ import io.skep.common.Digests;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTreeWriter;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.registry.InMemoryCluster;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.Annotations;
@@ -26,7 +26,7 @@ record SampleTree(List<String> parts) {
 
     private static final Annotations OF_STACK = Annotations.newBuilder()
             .setName("app_web")
-            .putLabels(CallerPermissions.STACK_LABEL, STACK)
+            .putLabels(StackLabels.NAMESPACE, STACK)
             .build();
 
     SampleTree(String... parts) {

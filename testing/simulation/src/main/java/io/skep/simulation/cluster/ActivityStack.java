@@ -2,7 +2,7 @@ package io.skep.simulation.cluster;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.simulation.invariants.AcknowledgedWrites;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.store.Kind;
@@ -167,7 +167,7 @@ final class ActivityStack {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
         spec.getAnnotationsBuilder()
                 .setName(service)
-                .putLabels(CallerPermissions.STACK_LABEL, NAME)
+                .putLabels(StackLabels.NAMESPACE, NAME)
                 .putLabels(SkepLabel.VOLUMES.key(), MountLabels.KEEP);
         spec.getAnnotationsBuilder().putLabels(SkepLabel.BACKUP.key(), version % 2 == 0 ? "stop" : "pause");
         spec.getReplicatedBuilder().setReplicas(1);

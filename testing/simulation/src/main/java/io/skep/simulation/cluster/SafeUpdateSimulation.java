@@ -1,8 +1,8 @@
 package io.skep.simulation.cluster;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlLoop;
-import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.update.StackHistory;
@@ -269,7 +269,7 @@ final class SafeUpdateSimulation {
 
     private static ServiceSpec spec(String nodeId, String image) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
-        spec.getAnnotationsBuilder().setName(STACK + "_" + nodeId).putLabels(CallerPermissions.STACK_LABEL, STACK);
+        spec.getAnnotationsBuilder().setName(STACK + "_" + nodeId).putLabels(StackLabels.NAMESPACE, STACK);
         spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==" + nodeId);
         spec.getTaskBuilder()
                 .getContainerBuilder()

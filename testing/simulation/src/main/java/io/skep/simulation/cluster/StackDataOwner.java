@@ -2,7 +2,7 @@ package io.skep.simulation.cluster;
 
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.control.volume.DataRecords;
 import io.skep.simulation.workload.Action;
 import io.skep.simulation.workload.SpecGenerator;
@@ -137,7 +137,7 @@ final class StackDataOwner {
 
     private ServiceSpec nextSpec(boolean broken) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
-        spec.getAnnotationsBuilder().setName(SERVICE).putLabels(CallerPermissions.STACK_LABEL, STACK);
+        spec.getAnnotationsBuilder().setName(SERVICE).putLabels(StackLabels.NAMESPACE, STACK);
         spec.getTaskBuilder()
                 .getContainerBuilder()
                 .setImage("app:" + version++ + (broken ? SafeUpdateSimulation.BROKEN : ""));

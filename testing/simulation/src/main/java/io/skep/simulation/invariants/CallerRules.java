@@ -1,6 +1,7 @@
 package io.skep.simulation.invariants;
 
 import com.google.protobuf.Message;
+import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
@@ -145,7 +146,7 @@ public final class CallerRules {
     }
 
     private static String stack(Annotations annotations) {
-        return annotations.getLabelsOrDefault(CallerPermissions.STACK_LABEL, "");
+        return annotations.getLabelsOrDefault(StackLabels.NAMESPACE, "");
     }
 
     /** Searches both states, because an object created by this entry exists only in the later one. */

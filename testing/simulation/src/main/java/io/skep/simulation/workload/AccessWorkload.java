@@ -1,6 +1,6 @@
 package io.skep.simulation.workload;
 
-import io.skep.control.access.CallerPermissions;
+import io.skep.common.label.StackLabels;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
@@ -63,6 +63,6 @@ public final class AccessWorkload {
     }
 
     private static void put(String stack, Annotations.Builder annotations) {
-        annotations.setName(stack + "_" + annotations.getName()).putLabels(CallerPermissions.STACK_LABEL, stack);
+        annotations.setName(stack + "_" + annotations.getName()).putLabels(StackLabels.NAMESPACE, stack);
     }
 }

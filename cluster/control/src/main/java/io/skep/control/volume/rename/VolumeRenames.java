@@ -1,5 +1,6 @@
 package io.skep.control.volume.rename;
 
+import io.skep.common.label.StackLabels;
 import io.skep.control.activity.Activities;
 import io.skep.control.activity.ActivitySupervisor;
 import io.skep.control.activity.Holds;
@@ -17,7 +18,6 @@ import io.skep.control.volume.SetAsideRecords;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.UpdateOperations;
 import io.skep.control.volume.VolumeAdoption;
-import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -93,7 +93,7 @@ public final class VolumeRenames {
             VolumeRecord.Builder to = newRecord(request.getTo(), ids);
             String stack = request.getSetAside().getStack();
             if (!stack.isEmpty()) {
-                to.setStack(stack).putLabels(VolumePinner.STACK_LABEL, stack);
+                to.setStack(stack).putLabels(StackLabels.NAMESPACE, stack);
             }
             new VolumeAdoption(request.getTo(), VolumeAdoption.users(state, request.getTo()))
                     .adopt(transaction, now, to, Set.of(), List.of());

@@ -6,6 +6,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.explain.DataFindings;
 import io.skep.control.model.ProtoTimes;
@@ -16,7 +17,6 @@ import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
-import io.skep.control.volume.VolumePinner;
 import io.skep.store.Kind;
 import io.skep.wire.BindSource;
 import io.skep.wire.ChangePeriodicCopy;
@@ -510,7 +510,7 @@ final class PeriodicFailoverTest {
         Service.Builder service = ControlFixtures.service("app", 1);
         service.getSpecBuilder()
                 .getAnnotationsBuilder()
-                .putLabels(VolumePinner.STACK_LABEL, "shop")
+                .putLabels(StackLabels.NAMESPACE, "shop")
                 .putLabels(SkepLabel.BINDS.key(), MountLabels.LOCATE)
                 .putLabels(SkepLabel.DATA_MOUNTS.key(), "/data")
                 .putLabels(SkepLabel.PROJECT_MOUNTS.key(), "/data")

@@ -3,11 +3,11 @@ package io.skep.control.volume.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.Nodes;
 import io.skep.control.volume.Replicas;
-import io.skep.control.volume.VolumePinner;
 import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
@@ -68,7 +68,7 @@ public final class ReplicatedCluster {
     /** Starts a service on node a, without tying it to that node. */
     public void deploy(String name, String label, String... volumes) {
         Service.Builder service = ControlFixtures.service(name, 1);
-        service.getSpecBuilder().getAnnotationsBuilder().putLabels(VolumePinner.STACK_LABEL, "shop");
+        service.getSpecBuilder().getAnnotationsBuilder().putLabels(StackLabels.NAMESPACE, "shop");
         for (String volume : volumes) {
             service.getSpecBuilder()
                     .getTaskBuilder()

@@ -3,7 +3,6 @@ package io.skep.control.access;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AccessRule;
@@ -94,7 +93,7 @@ final class PrivilegedVolumes {
         return !mount.getReadonly()
                 && mount.getVolumeOptions().getSubpath().isEmpty()
                 && (mount.getSource().equals(hostPath.isEmpty() ? name : hostPath)
-                        || VolumeRecords.mounts(state, service).stream()
+                        || NamedMount.ofAllSlots(state, service).stream()
                                 .anyMatch(named -> named.name().equals(name)
                                         && named.mount().equals(mount)));
     }
@@ -117,7 +116,7 @@ final class PrivilegedVolumes {
                                                 service.getSpec().getAnnotations()))
                         : MountData.of(mount) instanceof MountData.HostPath host && overlap(host.path(), hostPath));
         // Anonymous volumes and those of the image have a name too.
-        Stream<Mount> recorded = VolumeRecords.mounts(state, service).stream()
+        Stream<Mount> recorded = NamedMount.ofAllSlots(state, service).stream()
                 .filter(named -> mayBeEqual(name, named.name()))
                 .map(NamedMount::mount);
         return Stream.concat(inSpecs, recorded).toList();

@@ -1,6 +1,6 @@
 package io.skep.control.balance;
 
-import io.skep.control.volume.MountData;
+import io.skep.control.volume.MountStorage;
 import io.skep.wire.Task;
 import java.util.List;
 import java.util.Set;
@@ -28,5 +28,5 @@ public record DrainPreview(List<TaskOutcome> tasks, List<DataOutcome> data, List
 
     /** The outcome for a volume or bind mount. The target is empty if the data stays or is not on any node. */
     public record DataOutcome(
-            MountData.Storage data, boolean moves, String targetId, String reason, Set<String> services) {}
+            MountStorage data, boolean moves, String targetId, String reason, Set<String> services) {}
 }

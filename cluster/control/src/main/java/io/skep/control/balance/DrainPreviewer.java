@@ -16,8 +16,8 @@ import io.skep.control.volume.DataArchitecture;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MountData;
-import io.skep.control.volume.MountData.Location;
-import io.skep.control.volume.MountData.Storage;
+import io.skep.control.volume.MountStorage;
+import io.skep.control.volume.MountStorage.Location;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.move.MoveTargets;
@@ -121,17 +121,17 @@ public final class DrainPreviewer {
     }
 
     /** Returns the node's data with the names of its services, also of those that have no task there. */
-    private Map<Storage, Set<String>> users(List<Task> tasks) {
-        Map<Storage, Set<String>> users =
-                new TreeMap<>(Comparator.comparing(Storage::kind).thenComparing(Storage::name));
+    private Map<MountStorage, Set<String>> users(List<Task> tasks) {
+        Map<MountStorage, Set<String>> users =
+                new TreeMap<>(Comparator.comparing(MountStorage::kind).thenComparing(MountStorage::name));
         Map<String, Set<String>> mounting = VolumeRecords.serviceNames(state);
         VolumeRecords.pinnedTo(state, nodeId)
                 .forEach(name -> users.put(
-                        new Storage(name, Location.PINNED), new TreeSet<>(mounting.getOrDefault(name, Set.of()))));
+                        new MountStorage(name, Location.PINNED), new TreeSet<>(mounting.getOrDefault(name, Set.of()))));
         for (Task task : Stream.concat(tasks.stream(), new IdleUsers(state).tasks().stream())
                 .toList()) {
             for (MountData mount : MountData.of(task)) {
-                Storage data = mount.storage(state, task);
+                MountStorage data = MountStorage.of(state, task, mount);
                 if (data != null
                         && data.kind() != Location.REMOTE
                         && (task.getNodeId().equals(nodeId) || isOnNode(data))) {
@@ -143,7 +143,7 @@ public final class DrainPreviewer {
         return users;
     }
 
-    private boolean isOnNode(Storage data) {
+    private boolean isOnNode(MountStorage data) {
         VolumeRecord volume = state.volumes().get(data.name());
         return volume != null
                 ? data.kind() == Location.PINNED && volume.getNodeId().equals(nodeId)
@@ -161,7 +161,7 @@ public final class DrainPreviewer {
     /** Data on shared storage changes its architecture without a move. */
     private Stream<String> warnings(TaskOutcome outcome) {
         Task task = outcome.task();
-        return outcome.action() != Action.WITH_VOLUMES && MountData.takesDataAlong(state, task)
+        return outcome.action() != Action.WITH_VOLUMES && MountStorage.takesDataAlong(state, task)
                 ? Stream.ofNullable(DataArchitecture.warning(state, nodeId, outcome.targetId()))
                         .map(warning ->
                                 "service " + task.getServiceAnnotations().getName() + ": " + warning)
@@ -198,7 +198,7 @@ public final class DrainPreviewer {
         return !Nodes.isLost(state, nodeId);
     }
 
-    private DataOutcome outcome(Storage data, Set<String> services) {
+    private DataOutcome outcome(MountStorage data, Set<String> services) {
         VolumeRecord volume = state.volumes().get(data.name());
         if (data.kind() == Location.PINNED && volume != null) {
             String targetId = targetId(volume);

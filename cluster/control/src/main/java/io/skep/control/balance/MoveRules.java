@@ -16,6 +16,7 @@ import io.skep.control.orchestrator.MoveLabels;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.scheduler.NodeLoad;
 import io.skep.control.volume.MountData;
+import io.skep.control.volume.MountStorage;
 import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
@@ -80,8 +81,8 @@ final class MoveRules {
             return null;
         }
         List<String> data = MountData.of(task).stream()
-                .flatMap(mount -> Stream.ofNullable(mount.storage(state, task)))
-                .map(MountData.Storage::name)
+                .flatMap(mount -> Stream.ofNullable(MountStorage.of(state, task, mount)))
+                .map(MountStorage::name)
                 .toList();
         ActivityConflict conflict = activities.conflict(
                 Activity.ofStack(ActivityKind.MOVE, StackUpdates.stackOf(task.getServiceAnnotations()), data)
@@ -93,7 +94,7 @@ final class MoveRules {
 
     private static @Nullable Skip tieToNode(ClusterState state, Service service, Task task) {
         for (MountData data : MountData.of(task)) {
-            MountData.Storage storage = data.storage(state, task);
+            MountStorage storage = MountStorage.of(state, task, data);
             if (data instanceof MountData.SystemFile && !data.mount().getReadonly()) {
                 return new Skip(
                         SkipCode.LOCAL_DATA, "it can write to " + data.mount().getSource() + " on its node");

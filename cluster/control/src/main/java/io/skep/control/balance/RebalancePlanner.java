@@ -9,7 +9,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.PlacementModel;
 import io.skep.control.volume.DataArchitecture;
-import io.skep.control.volume.MountData;
+import io.skep.control.volume.MountStorage;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -209,7 +209,7 @@ public final class RebalancePlanner {
             return _ -> true;
         }
         Set<String> present = tasks.stream().map(Task::getNodeId).collect(Collectors.toSet());
-        boolean hasData = MountData.takesDataAlong(state, sample);
+        boolean hasData = MountStorage.takesDataAlong(state, sample);
         return state.nodes().values().stream()
                 .filter(node -> NodeFit.ruleRejection(state, sample, node) == null)
                 .map(Node::getId)

@@ -145,13 +145,13 @@ final class BackupCommands {
                 backups.setCancellations(backups.getCancellations() + 1);
             }
             transaction.state().volumes().values().stream()
-                    .filter(VolumeJobs::isBackingUp)
+                    .filter(BackupRecords::isBackingUp)
                     .toList()
                     .forEach(volume -> VolumeJobs.cancel(transaction, now, volume));
             return;
         }
         VolumeRecord volume = transaction.state().volumes().get(name);
-        if (volume == null || !VolumeJobs.isBackingUp(volume)) {
+        if (volume == null || !BackupRecords.isBackingUp(volume)) {
             throw new CommandException(
                     Code.FAILED_PRECONDITION, "volume " + name + " is not being backed up; see \"skep backup status\"");
         }

@@ -5,7 +5,6 @@ import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.ManagedBinds;
 import io.skep.control.volume.NamedMount;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.Service;
@@ -52,7 +51,7 @@ public final class BackupExclusions {
     }
 
     private static List<String> switchedOff(ClusterState before, ClusterState after, Service service) {
-        List<VolumeRecord> backedUp = VolumeRecords.mounts(after, service).stream()
+        List<VolumeRecord> backedUp = NamedMount.ofAllSlots(after, service).stream()
                 .map(NamedMount::name)
                 .distinct()
                 .map(name -> before.volumes().get(name))

@@ -10,7 +10,7 @@ import io.skep.control.model.EngineVersion;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.WindowsLimit;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
 import io.skep.wire.HostOptions.BoundPort;
@@ -179,7 +179,7 @@ public final class ClusterConditions {
         return of(visible, node).stream()
                 .filter(condition -> {
                     if (isBackup(condition)) {
-                        return VolumeRecords.mounts(visible, service).stream()
+                        return NamedMount.ofAllSlots(visible, service).stream()
                                 .anyMatch(mount -> condition.getSubject().equals(VOLUME_SUBJECT + mount.name()));
                     }
                     if (condition.getType().equals(NodeCondition.Type.PROXY.id())) {

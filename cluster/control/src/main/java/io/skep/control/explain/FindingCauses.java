@@ -19,6 +19,7 @@ import io.skep.control.notification.NotificationText;
 import io.skep.control.notification.ObservedProblem;
 import io.skep.control.notification.ObservedProblem.Handling;
 import io.skep.control.orchestrator.SlotKey;
+import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
@@ -293,7 +294,7 @@ public final class FindingCauses {
     }
 
     private Stream<VolumeRecord> volumes(Service service) {
-        return VolumeRecords.mounts(state, service).stream()
+        return NamedMount.ofAllSlots(state, service).stream()
                 .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())));
     }
 

@@ -24,7 +24,7 @@ final class MoveExplainer {
     }
 
     void add(Service service, FindingCollector findings) {
-        VolumeRecords.mounts(visible, service).stream()
+        NamedMount.ofAllSlots(visible, service).stream()
                 .map(NamedMount::name)
                 .distinct()
                 .forEach(name -> add(visible.volumes().get(name), findings));

@@ -7,7 +7,7 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -50,7 +50,7 @@ final class PlannedStop {
         // A task stops with the one whose network namespace it has joined.
         Service provider = NetworkModes.provider(state, next.getSpec());
         List<VolumeRecord> volumes = Stream.concat(Stream.of(service), Stream.ofNullable(provider))
-                .flatMap(each -> VolumeRecords.mounts(state, each).stream())
+                .flatMap(each -> NamedMount.ofAllSlots(state, each).stream())
                 .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
                 .toList();
         for (VolumeRecord volume : volumes) {

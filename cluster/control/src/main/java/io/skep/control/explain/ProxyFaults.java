@@ -15,7 +15,7 @@ import io.skep.control.proxy.ProbeLabel;
 import io.skep.control.proxy.ProxyRules;
 import io.skep.control.proxy.RouteProbes;
 import io.skep.control.proxy.RouteTable;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.wire.BackendFailure;
 import io.skep.wire.BackendFailure.Doubt;
@@ -87,7 +87,7 @@ final class ProxyFaults {
         String stack = StackUpdates.stackOf(service);
         return (stack.isEmpty() ? List.of(service) : StackUpdates.services(state, stack))
                 .stream()
-                        .anyMatch(each -> VolumeRecords.mounts(state, each).stream()
+                        .anyMatch(each -> NamedMount.ofAllSlots(state, each).stream()
                                 .flatMap(mount ->
                                         Stream.ofNullable(state.volumes().get(mount.name())))
                                 .anyMatch(volume -> volume.hasHold()

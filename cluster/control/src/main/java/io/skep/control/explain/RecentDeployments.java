@@ -11,7 +11,7 @@ import io.skep.control.model.StackUpdates;
 import io.skep.control.update.KeptCopies;
 import io.skep.control.update.StackHistory;
 import io.skep.control.update.UpdateText;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
@@ -65,7 +65,7 @@ public final class RecentDeployments {
             return volume == null
                     ? List.of()
                     : StackUpdates.services(state, volume.getStack()).stream()
-                            .filter(service -> VolumeRecords.mounts(state, service).stream()
+                            .filter(service -> NamedMount.ofAllSlots(state, service).stream()
                                     .anyMatch(mount -> mount.name().equals(id)))
                             .toList();
         }

@@ -123,7 +123,7 @@ final class VolumeExplainer {
 
     /** Adds the volumes and host paths of a service that wait for an administrator's choice while its tasks run. */
     void addAmbiguous(Service service, FindingCollector findings) {
-        VolumeRecords.mounts(state, service).stream()
+        NamedMount.ofAllSlots(state, service).stream()
                 .map(NamedMount::name)
                 .distinct()
                 .forEach(name -> {

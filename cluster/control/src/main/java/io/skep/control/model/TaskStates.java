@@ -140,4 +140,13 @@ public final class TaskStates {
                     Kind.TASK, current.toBuilder().setDesiredState(desired).build());
         }
     }
+
+    /** Returns whether a task's container was started, so that its volumes exist. */
+    public static boolean hasRun(Task task) {
+        return switch (task.getStatus().getState()) {
+            case RUNNING, COMPLETE -> true;
+            case FAILED -> task.getStatus().getContainer().getExitCode() != 0;
+            default -> false;
+        };
+    }
 }

@@ -15,10 +15,10 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
+import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.control.volume.VolumePlacement;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -185,7 +185,7 @@ public final class OneOffCommands {
     /** Returns the activity of a command that is about to run for a service. */
     public static Activity request(ClusterState state, Service service) {
         Set<String> data = new TreeSet<>();
-        VolumeRecords.mounts(state, service).forEach(mount -> data.add(mount.name()));
+        NamedMount.ofAllSlots(state, service).forEach(mount -> data.add(mount.name()));
         for (MountData mount : MountData.of(state, service)) {
             if (mount instanceof MountData.HostPath host && host.isWritableData() && host.isFixed()) {
                 data.add(host.path());

@@ -8,7 +8,6 @@ import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.SyncSupport;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.replica.FreshReplicas;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -62,7 +61,7 @@ final class MethodAssignment {
                     .forEach(volume -> unwanted.add(volume.getName()));
         }
         for (Service service : state.services().values()) {
-            VolumeRecords.mounts(state, service)
+            NamedMount.ofAllSlots(state, service)
                     .forEach(mount -> onlyProtected.merge(
                             mount.name(), ProtectedMounts.isOnlyProtected(service, mount), Boolean::logicalAnd));
         }

@@ -7,7 +7,7 @@ import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.TaskFreshness;
 import io.skep.control.orchestrator.TaskReplacer;
-import io.skep.control.volume.MountData;
+import io.skep.control.volume.MountStorage;
 import io.skep.control.volume.VolumePlacement;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -186,7 +186,7 @@ public final class CompanionSupervisor implements Loop {
     /** Returns whether a task has started, and has data that its replacement on another node would not find. */
     private static boolean hasLocalData(ClusterState state, Task task) {
         return task.getStatus().getStateValue() >= TaskState.STARTING_VALUE
-                && !MountData.leftBehind(state, task).isEmpty();
+                && !MountStorage.leftBehind(state, task).isEmpty();
     }
 
     @Override

@@ -9,7 +9,7 @@ import io.skep.control.model.NearGroups;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.volume.DataArchitecture;
 import io.skep.control.volume.DataRecords;
-import io.skep.control.volume.MountData;
+import io.skep.control.volume.MountStorage;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.NodeSelection;
 import io.skep.control.volume.ProjectPlacement;
@@ -77,7 +77,7 @@ enum PlacementRule {
         @Override
         Stream<String> moveDrawbacks(ClusterState state, List<Task> tasks, Node node) {
             return tasks.stream()
-                    .flatMap(task -> MountData.leftBehind(state, task).stream()
+                    .flatMap(task -> MountStorage.leftBehind(state, task).stream()
                             .filter(data -> DataRecords.latestCopies(state, data.name()).stream()
                                     .noneMatch(use -> use.getNodeId().equals(node.getId())))
                             .map(data -> data.name() + " of service "

@@ -1,6 +1,6 @@
 package io.skep.control.update;
 
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
@@ -26,7 +26,7 @@ final class HeldTime {
         }
         if (state.volumes().values().stream().anyMatch(VolumeRecord::hasHold)
                 && services.stream()
-                        .flatMap(service -> VolumeRecords.mounts(state, service).stream())
+                        .flatMap(service -> NamedMount.ofAllSlots(state, service).stream())
                         .map(mount -> state.volumes().get(mount.name()))
                         .anyMatch(volume -> volume != null && volume.hasHold())) {
             lastHeldAt.put(update.getId(), now);

@@ -11,6 +11,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -185,7 +186,7 @@ final class LiveCopyPlan {
         return service != null
                 && !service.getStopped()
                 && service.getSpec().getReplicated().getReplicas() == 1
-                && VolumeRecords.mounts(state, service).stream()
+                && NamedMount.ofAllSlots(state, service).stream()
                         .anyMatch(mount ->
                                 mount.isWriter() && update.getVolumesList().contains(mount.name()));
     }

@@ -12,7 +12,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Service;
@@ -257,7 +257,7 @@ final class StackHealth {
     /** A move that waits for a node counts too, but nothing on a volume that this update has reserved. */
     private boolean awaitsData(Service service) {
         Activities activities = new Activities(state);
-        return VolumeRecords.mounts(state, service).stream()
+        return NamedMount.ofAllSlots(state, service).stream()
                 .filter(mount -> !update.getVolumesList().contains(mount.name()))
                 .flatMap(mount -> activities.on(mount.name()).stream())
                 .anyMatch(activity -> activity.kind() != ActivityKind.RUN

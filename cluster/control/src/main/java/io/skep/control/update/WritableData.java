@@ -95,7 +95,7 @@ final class WritableData {
 
     /** Includes the slots that a service is about to get, whose volumes may have data from an earlier time. */
     static Set<NamedMount> mounts(ClusterState state, Service service) {
-        Set<NamedMount> mounts = new LinkedHashSet<>(VolumeRecords.mounts(state, service));
+        Set<NamedMount> mounts = new LinkedHashSet<>(NamedMount.ofAllSlots(state, service));
         long slots = Math.max(
                 service.getSpec().getReplicated().getReplicas(),
                 service.getSpec().getReplicatedJob().getTotalCompletions());

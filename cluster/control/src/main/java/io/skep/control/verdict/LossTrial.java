@@ -12,7 +12,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.TrialPlacement;
 import io.skep.control.volume.DataArchitecture;
-import io.skep.control.volume.MountData;
+import io.skep.control.volume.MountStorage;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
@@ -297,7 +297,7 @@ final class LossTrial {
                 targetId,
                 doubt(target, service, volumes),
                 asOf);
-        List<MountData.Storage> left = SingleCopy.unpinned(state, service, task);
+        List<MountStorage> left = SingleCopy.unpinned(state, service, task);
         String manual = failovers.stream()
                 .filter(each -> !each.unattended())
                 .map(Failover.Outlook::whyManual)
@@ -320,7 +320,7 @@ final class LossTrial {
                     AppOutcome.RETURNS_AFTER_COMMAND,
                     reason + ", after a command, because " + manual,
                     PeriodicCopies.failoverCommand(state, volumes.getFirst()));
-        } else if (risk != null && MountData.takesDataAlong(state, task)) {
+        } else if (risk != null && MountStorage.takesDataAlong(state, task)) {
             return returns.with(
                     AppOutcome.RETURNS,
                     (asOf == null ? "on " + name : reason) + "; " + risk,

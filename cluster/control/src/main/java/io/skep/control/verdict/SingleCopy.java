@@ -4,6 +4,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.volume.BackupLabels;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.MountData;
+import io.skep.control.volume.MountStorage;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.Replicas;
@@ -41,7 +42,7 @@ record SingleCopy(
         }
         for (Task task : tasks) {
             for (MountData mount : MountData.of(task)) {
-                MountData.Storage storage = counted(state, service, task, mount);
+                MountStorage storage = counted(state, service, task, mount);
                 SingleCopy copy = storage == null ? null : of(state, service, task, mount, storage);
                 if (copy != null) {
                     found.putIfAbsent(copy.title(), copy);
@@ -52,7 +53,7 @@ record SingleCopy(
     }
 
     private static @Nullable SingleCopy of(
-            ClusterState state, Service service, Task task, MountData mount, MountData.Storage storage) {
+            ClusterState state, Service service, Task task, MountData mount, MountStorage storage) {
         boolean elsewhere = BackupLabels.targetsBackedUpElsewhere(service.getSpec())
                 .contains(BackupLabels.cleanPath(mount.target()));
         if (storage.staysOnNode()) {
@@ -64,7 +65,7 @@ record SingleCopy(
             return !exists ? null : new SingleCopy(service, title, task.getNodeId(), null, elsewhere);
         }
         VolumeRecord volume =
-                storage.kind() == MountData.Location.PINNED ? state.volumes().get(storage.name()) : null;
+                storage.kind() == MountStorage.Location.PINNED ? state.volumes().get(storage.name()) : null;
         return volume == null || hasSecond(volume) || (volume.getNodeId().isEmpty() && !volume.getAmbiguous())
                 ? null
                 : new SingleCopy(
@@ -72,23 +73,23 @@ record SingleCopy(
     }
 
     /** Returns the data without a record that a task's replacement on another node would miss. */
-    static List<MountData.Storage> unpinned(ClusterState state, Service service, Task task) {
+    static List<MountStorage> unpinned(ClusterState state, Service service, Task task) {
         return MountData.of(task).stream()
                 .flatMap(mount -> Stream.ofNullable(counted(state, service, task, mount)))
-                .filter(MountData.Storage::staysOnNode)
+                .filter(MountStorage::staysOnNode)
                 .toList();
     }
 
     /** Returns null for data that a task on another node can do without. */
-    private static MountData.@Nullable Storage counted(
+    private static @Nullable MountStorage counted(
             ClusterState state, Service service, Task task, MountData mount) {
 
         if (mount.isDisposable(service.getSpec().getAnnotations()) || isScratch(state, service, mount)) {
             return null;
         } else if (mount instanceof MountData.External external && external.isOnDevice()) {
-            return new MountData.Storage("the device at " + mount.target(), MountData.Location.HOST);
+            return new MountStorage("the device at " + mount.target(), MountStorage.Location.HOST);
         }
-        return mount.storage(state, task);
+        return MountStorage.of(state, task, mount);
     }
 
     private static boolean isScratch(ClusterState state, Service service, MountData mount) {

@@ -107,7 +107,7 @@ public final class AnonymousVolumes {
     }
 
     private static boolean hasStarted(Task task) {
-        return VolumeEnforcer.hasRun(task)
+        return TaskStates.hasRun(task)
                 || (task.getStatus().getState() == TaskState.SHUTDOWN
                         && !task.getStatus().getContainer().getContainerId().isEmpty());
     }

@@ -28,7 +28,7 @@ public final class AutomaticUpdates {
     public static List<String> data(ClusterState state, String stack) {
         Set<String> data = new TreeSet<>();
         for (Service service : StackUpdates.services(state, stack)) {
-            VolumeRecords.mounts(state, service).stream()
+            NamedMount.ofAllSlots(state, service).stream()
                     .filter(NamedMount::isWriter)
                     .forEach(mount -> data.add(mount.name()));
             DataMount.of(service, 1).forEach(mount -> data.add(mount.source()));

@@ -29,7 +29,7 @@ public final class BackupLabels {
     /** Reads all services. */
     public BackupLabels(ClusterState state) {
         for (Service service : state.services().values()) {
-            VolumeRecords.mounts(state, service).stream()
+            NamedMount.ofAllSlots(state, service).stream()
                     .filter(NamedMount::isWriter)
                     .map(NamedMount::name)
                     .distinct()

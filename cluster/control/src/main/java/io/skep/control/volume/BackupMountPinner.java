@@ -66,15 +66,9 @@ public final class BackupMountPinner implements Loop {
     }
 
     private static List<NamedMount> binds(Service service) {
-        return isLabelled(ProtectedMounts.annotations(service))
+        return NamedMount.isLabelled(ProtectedMounts.annotations(service))
                 ? NamedMount.of(service, 1).stream().filter(NamedMount::isBind).toList()
                 : List.of();
-    }
-
-    static boolean isLabelled(Annotations service) {
-        return service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())
-                || service.containsLabels(SkepLabel.DATA_MOUNTS.key())
-                || service.containsLabels(SkepLabel.PROTECT_MOUNTS.key());
     }
 
     private static Map<String, String> labels(Annotations service) {
@@ -110,7 +104,7 @@ public final class BackupMountPinner implements Loop {
     }
 
     private void check(Task task) {
-        if (isLabelled(task.getServiceAnnotations())) {
+        if (NamedMount.isLabelled(task.getServiceAnnotations())) {
             servicesToCheck.add(task.getServiceId());
         }
     }
@@ -183,7 +177,7 @@ public final class BackupMountPinner implements Loop {
         Node node = nodeIds.size() == 1 ? state.nodes().get(nodeIds.getFirst()) : null;
         return node != null
                         && NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS
-                        && (stopped || tasks.stream().anyMatch(VolumeEnforcer::hasRun))
+                        && (stopped || tasks.stream().anyMatch(TaskStates::hasRun))
                 ? node
                 : null;
     }

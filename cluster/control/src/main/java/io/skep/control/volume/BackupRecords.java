@@ -1,6 +1,7 @@
 package io.skep.control.volume;
 
 import io.skep.apitypes.finding.Hint;
+import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
@@ -30,7 +31,7 @@ public final class BackupRecords {
         if (volume.hasBackupReview()) {
             next.getBackupReviewBuilder().clearDueSince();
         }
-        if (VolumeJobs.isBackingUp(volume) && !volume.getJob().hasOrigin()) {
+        if (isBackingUp(volume) && !volume.getJob().hasOrigin()) {
             next.getJobBuilder()
                     .setOrigin(origin(state, volume, volume.getNodeId()))
                     .setReview(next.getBackupReview().toBuilder().clearVerdict());
@@ -159,5 +160,9 @@ public final class BackupRecords {
                 : volume.toBuilder()
                         .setBackupReview(volume.getBackupReview().toBuilder().setDueSince(ProtoTimes.timestamp(now)))
                         .build();
+    }
+
+    public static boolean isBackingUp(VolumeRecord volume) {
+        return RecordedActivities.hasJob(volume) && !volume.getJob().getRestore();
     }
 }

@@ -132,7 +132,7 @@ public final class DataRecords {
 
     /** Returns whether a task's container was started, so that it may have written data. */
     public static boolean hasStarted(Task task) {
-        return VolumeEnforcer.hasRun(task)
+        return TaskStates.hasRun(task)
                 || (task.getStatus().getState() == TaskState.SHUTDOWN
                         && !task.getStatus().getContainer().getContainerId().isEmpty());
     }

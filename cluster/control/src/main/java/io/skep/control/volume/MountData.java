@@ -4,26 +4,23 @@ import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
-import io.skep.wire.DataRecord;
 import io.skep.wire.Driver;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
-import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a mount holds. Placement, backups, safe updates, previews, warnings and listings all ask this type, and none of
  * them reads a mount's type or driver.
  *
  * <p>The kind follows from the mount alone. {@link NamedMount} adds the name under which its data can have a volume
- * record, and {@link #storage} says where the data of one task is.
+ * record, and {@code MountStorage} says where the data of one task is.
  */
 public sealed interface MountData {
 
@@ -70,23 +67,6 @@ public sealed interface MountData {
                 .filter(data -> data.isAt(target))
                 .findFirst()
                 .orElseGet(() -> Anonymous.ofImage(target));
-    }
-
-    /** Returns the data of a task that a replacement on another node would start without. */
-    static List<Storage> leftBehind(ClusterState state, Task task) {
-        return of(task).stream()
-                .flatMap(data -> Stream.ofNullable(data.storage(state, task)))
-                .filter(Storage::staysOnNode)
-                .distinct()
-                .toList();
-    }
-
-    /** Returns whether a task writes data that its replacement on another node continues with. */
-    static boolean takesDataAlong(ClusterState state, Task task) {
-        return of(task).stream()
-                .filter(MountData::isWritableData)
-                .flatMap(data -> Stream.ofNullable(data.storage(state, task)))
-                .anyMatch(storage -> !storage.staysOnNode());
     }
 
     private static MountData ofVolume(Mount mount) {
@@ -160,55 +140,6 @@ public sealed interface MountData {
     /** Returns whether this is a bind that {@link SkepLabel#BACKUP_MOUNTS} can back up. */
     default boolean isDataBind() {
         return false;
-    }
-
-    /** Returns where a task's data in this mount is, or null if it has none to lose. */
-    default @Nullable Storage storage(ClusterState state, Task task) {
-        String name = NamedMount.of(task).stream()
-                .filter(named -> named.mount().equals(mount()))
-                .map(NamedMount::name)
-                .findFirst()
-                .orElse(null);
-        for (VolumeRecord volume : VolumePlacement.of(state, task).volumes()) {
-            if (volume.getName().equals(name)) {
-                return new Storage(
-                        volume.getName(), SharedVolumeRules.isShared(volume) ? Location.SHARED : Location.PINNED);
-            }
-        }
-        Service service = state.services().get(task.getServiceId());
-        // A change of labels replaces no task.
-        Annotations labels = service == null
-                ? task.getServiceAnnotations()
-                : service.getSpec().getAnnotations();
-        String source = mount().getSource().isEmpty() ? "anonymous volume at " + target() : mount().getSource();
-        return switch (this) {
-            // Another task has written what a reader finds in a named volume.
-            case Named _ -> isEphemeral() ? null : new Storage(name == null ? source : name, Location.LOCAL);
-            case Anonymous _ -> isWritableData() && !isDisposable(labels) ? new Storage(source, Location.LOCAL) : null;
-            case HostPath host -> isWritableData() && !isEphemeral() ? host.place(state) : null;
-            case External _ -> new Storage(source, Location.REMOTE);
-            case InMemory _, SystemFile _ -> null;
-        };
-    }
-
-    /** The place of a task's data, with the name of its volume or its path on the host. */
-    record Storage(String name, Location kind) {
-        /** Returns whether a replacement may start on another node, where it does not find the data. */
-        public boolean staysOnNode() {
-            return kind == Location.LOCAL || kind == Location.HOST;
-        }
-    }
-
-    /** The kinds of {@link Storage}. */
-    enum Location {
-        /** On the node that its record names. This includes replicated volumes, and host paths with a record. */
-        PINNED,
-        SHARED,
-        /** In a volume of the node that is not pinned. */
-        LOCAL,
-        HOST,
-        /** With a volume plugin or on a file server. */
-        REMOTE
     }
 
     /** A volume with a name, which may be a template, in the node's volume directory. */
@@ -292,12 +223,6 @@ public sealed interface MountData {
         /** Returns whether a stack remembers which node has this data. */
         public boolean isRemembered() {
             return isWritableData() && !isEphemeral() && belongsToApplication();
-        }
-
-        private Storage place(ClusterState state) {
-            DataRecord data = state.dataRecords().get(path);
-            return new Storage(
-                    isFixed() ? path : source, data != null && data.getShared() ? Location.REMOTE : Location.HOST);
         }
 
         /** Returns false for a directory of which each node has its own, such as {@code /var/lib/docker}. */

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * releases the hold, so the tasks start on the source again.
  */
 public final class Move {
+    public static final Duration RETENTION_DEFAULT = Duration.ofDays(7);
+
     public static final int ATTEMPTS_MAX = 10;
 
     private final Transaction transaction;
@@ -94,7 +96,7 @@ public final class Move {
                     .setRetention(ProtoTimes.toProto(
                             volumes.stream().allMatch(Replicas::isReplicated)
                                     ? Duration.ZERO
-                                    : VolumeGroup.RETENTION_DEFAULT));
+                                    : RETENTION_DEFAULT));
         }
         return next.build();
     }

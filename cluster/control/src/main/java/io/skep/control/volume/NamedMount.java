@@ -7,6 +7,7 @@ import io.skep.common.SharedVolumeTerms;
 import io.skep.common.TemplateContext;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.TaskStates;
+import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.Mount;
 import io.skep.wire.Service;
@@ -14,8 +15,10 @@ import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
 import io.skep.wire.TaskSpec;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +46,22 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         return of(service.getSpec().getTask(), service.getId(), ProtectedMounts.annotations(service), slot);
     }
 
+    /** Returns the mounts of a service's current spec, for all slots that it has. Anonymous ones count if kept. */
+    public static List<NamedMount> ofAllSlots(ClusterState state, Service service) {
+        List<NamedMount> first = of(service, TaskStates.isGlobal(service) ? 0 : 1);
+        if (first.stream().noneMatch(NamedMount::perSlot)) {
+            return first;
+        }
+        Set<NamedMount> all = new LinkedHashSet<>(
+                first.stream().filter(mount -> !mount.perSlot()).toList());
+        ServiceSlots.of(state, service).forEach(slot -> all.addAll(of(service, slot)));
+        all.removeIf(mount -> mount.isAnonymous()
+                && !mount.isKeptBy(service.getSpec())
+                && !ProtectedMounts.lists(service, mount.mount().getTarget())
+                && state.volumes().get(mount.name()) == null);
+        return List.copyOf(all);
+    }
+
     private static List<NamedMount> of(TaskSpec spec, String serviceId, Annotations service, long slot) {
         if (!mayHaveAny(spec, service)) {
             return List.of();
@@ -64,7 +83,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
         }
         // Slot 0 is also the first of a job, whose binds only protection lists.
         if ((slot != 0 || service.containsLabels(SkepLabel.PROTECT_MOUNTS.key()))
-                && BackupMountPinner.isLabelled(service)) {
+                && isLabelled(service)) {
             BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
             spec.getContainer().getMountsList().stream()
                     .filter(mount ->
@@ -91,6 +110,12 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
 
     private static boolean mayHaveAny(TaskSpec spec, Annotations service) {
         return spec.getContainer().getMountsCount() > 0 || service.containsLabels(SkepLabel.BACKUP_MOUNTS.key());
+    }
+
+    public static boolean isLabelled(Annotations service) {
+        return service.containsLabels(SkepLabel.BACKUP_MOUNTS.key())
+                || service.containsLabels(SkepLabel.DATA_MOUNTS.key())
+                || service.containsLabels(SkepLabel.PROTECT_MOUNTS.key());
     }
 
     static @Nullable NamedMount of(Mount mount, String serviceId, Annotations service, long slot) {

@@ -36,7 +36,7 @@ public final class RestoreTarget {
             return subject + " has the availability " + availability.name().toLowerCase(Locale.ROOT);
         }
         List<String> excluding = state.services().values().stream()
-                .filter(service -> VolumeRecords.mounts(state, service).stream()
+                .filter(service -> NamedMount.ofAllSlots(state, service).stream()
                                 .anyMatch(mount -> mount.name().equals(name))
                         && !Constraints.match(
                                 Constraints.of(service.getSpec().getTask().getPlacement()), node))

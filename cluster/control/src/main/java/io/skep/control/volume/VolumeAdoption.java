@@ -167,7 +167,7 @@ public final class VolumeAdoption {
     }
 
     private static boolean hadContainer(Task task) {
-        return VolumeEnforcer.hasRun(task)
+        return TaskStates.hasRun(task)
                 || !task.getStatus().getContainer().getContainerId().isEmpty();
     }
 

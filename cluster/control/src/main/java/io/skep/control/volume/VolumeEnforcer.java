@@ -107,17 +107,8 @@ public final class VolumeEnforcer implements Loop {
                 && TaskWaits.waitsFor(task, WaitingReason.PREDECESSOR_WRITES);
     }
 
-    /** Returns whether a task's container was started, so that its volumes exist. */
-    static boolean hasRun(Task task) {
-        return switch (task.getStatus().getState()) {
-            case RUNNING, COMPLETE -> true;
-            case FAILED -> task.getStatus().getContainer().getExitCode() != 0;
-            default -> false;
-        };
-    }
-
     private static boolean mayHaveRun(Task task) {
-        return hasRun(task)
+        return TaskStates.hasRun(task)
                 || task.getStatus().getState() == TaskState.STARTING
                 || (task.getStatus().getStateValue() > TaskState.RUNNING_VALUE
                         && !task.getStatus().getContainer().getContainerId().isEmpty());
@@ -166,7 +157,7 @@ public final class VolumeEnforcer implements Loop {
                     || !VolumeRecords.isCurrent(volume, task)) {
                 continue;
             }
-            if (hasRun(task)) {
+            if (TaskStates.hasRun(task)) {
                 transaction.put(
                         Kind.VOLUME,
                         volume.toBuilder()

@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  * @param tasks the newest desired task of each slot that mounts one of them, with its service's current placement
  */
 public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task> tasks) {
-    static final Duration RETENTION_DEFAULT = Duration.ofDays(7);
 
     /** Each record of a move names all its volumes, so the size of a log entry grows with the square of this. */
     private static final int VOLUMES_MAX = 64;
@@ -275,7 +274,7 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         if (volumes.stream().allMatch(Replicas::isReplicated)) {
             move.setRetention(ProtoTimes.toProto(Duration.ZERO));
         } else if (!move.hasRetention()) {
-            move.setRetention(ProtoTimes.toProto(RETENTION_DEFAULT));
+            move.setRetention(ProtoTimes.toProto(Move.RETENTION_DEFAULT));
         }
         for (VolumeRecord volume : volumes) {
             move.addVolumesBuilder().setName(volume.getName()).setGeneration(volume.getGeneration());

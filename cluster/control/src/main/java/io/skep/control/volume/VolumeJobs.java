@@ -52,10 +52,6 @@ public final class VolumeJobs {
         return RecordedActivities.hasJob(volume);
     }
 
-    public static boolean isBackingUp(VolumeRecord volume) {
-        return isActive(volume) && !volume.getJob().getRestore();
-    }
-
     /** Ends an active job. Its node stops working on it, and its tasks continue. */
     public static void cancel(Transaction transaction, Instant now, VolumeRecord volume) {
         fail(transaction, now, volume, "it was cancelled");
@@ -79,7 +75,7 @@ public final class VolumeJobs {
                     Code.NOT_FOUND,
                     "volume " + name + " is not pinned, so it cannot be backed up; see \"skep volume ls\"");
         }
-        if (isBackingUp(volume)) {
+        if (BackupRecords.isBackingUp(volume)) {
             return volume.getJob().getId();
         }
         new Activities(state).require(backupRequest(state, name));

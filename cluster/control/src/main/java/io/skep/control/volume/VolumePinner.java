@@ -212,7 +212,7 @@ public final class VolumePinner implements Loop {
     }
 
     private void check(Transaction transaction, Instant now, Service service) {
-        for (NamedMount mount : VolumeRecords.mounts(transaction.state(), service)) {
+        for (NamedMount mount : NamedMount.ofAllSlots(transaction.state(), service)) {
             VolumeRecord volume = transaction.state().volumes().get(mount.name());
             if (volume == null && service.getDown()) {
                 // A volume that was removed stays so until the service starts.

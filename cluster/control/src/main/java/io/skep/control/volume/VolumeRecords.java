@@ -18,7 +18,6 @@ import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
 import java.time.Instant;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -189,22 +188,6 @@ public final class VolumeRecords {
         return node == null ? nodeId : DisplayFormat.name(node);
     }
 
-    /** Returns the mounts of a service's current spec, for all slots that it has. Anonymous ones count if kept. */
-    public static List<NamedMount> mounts(ClusterState state, Service service) {
-        List<NamedMount> first = NamedMount.of(service, TaskStates.isGlobal(service) ? 0 : 1);
-        if (first.stream().noneMatch(NamedMount::perSlot)) {
-            return first;
-        }
-        Set<NamedMount> all = new LinkedHashSet<>(
-                first.stream().filter(mount -> !mount.perSlot()).toList());
-        ServiceSlots.of(state, service).forEach(slot -> all.addAll(NamedMount.of(service, slot)));
-        all.removeIf(mount -> mount.isAnonymous()
-                && !mount.isKeptBy(service.getSpec())
-                && !ProtectedMounts.lists(service, mount.mount().getTarget())
-                && state.volumes().get(mount.name()) == null);
-        return List.copyOf(all);
-    }
-
     /**
      * Checks that no service mounts a volume, except for those that are down. Reads all services.
      *
@@ -231,7 +214,7 @@ public final class VolumeRecords {
         Map<String, Set<String>> names = new TreeMap<>();
         for (Service service :
                 state.services().values().stream().filter(included).toList()) {
-            for (NamedMount mount : mounts(state, service)) {
+            for (NamedMount mount : NamedMount.ofAllSlots(state, service)) {
                 names.computeIfAbsent(mount.name(), _ -> new TreeSet<>()).add(DisplayFormat.serviceName(service));
             }
         }

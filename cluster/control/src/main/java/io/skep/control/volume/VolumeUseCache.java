@@ -85,7 +85,7 @@ final class VolumeUseCache {
             for (String id : index.servicesWithSlotNames()) {
                 Service user = state.services().get(id);
                 if (user != null) {
-                    for (NamedMount mount : VolumeRecords.mounts(state, user)) {
+                    for (NamedMount mount : NamedMount.ofAllSlots(state, user)) {
                         known.computeIfAbsent(mount.name(), _ -> new ArrayList<>())
                                 .add(new Use(user, mount));
                     }

@@ -24,11 +24,11 @@ public final class VolumeWarnings {
     /** Returns the warnings for a service, given the state after its command. */
     public static List<String> of(ClusterState state, Service service) {
         Set<String> warnings = new LinkedHashSet<>();
-        for (NamedMount mount : VolumeRecords.mounts(state, service)) {
+        for (NamedMount mount : NamedMount.ofAllSlots(state, service)) {
             VolumeRecord volume = state.volumes().get(mount.name());
             if (volume == null && mount.isBind()) {
                 if (!ProtectedMounts.isOnlyProtected(service, mount)
-                        && state.tasksOfService(service.getId()).stream().anyMatch(VolumeEnforcer::hasRun)) {
+                        && state.tasksOfService(service.getId()).stream().anyMatch(TaskStates::hasRun)) {
                     warnings.add("the bind " + mount.hostPath()
                             + " is backed up only once all tasks run on one node with the current Skep");
                 }

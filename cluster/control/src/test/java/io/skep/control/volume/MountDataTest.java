@@ -134,7 +134,7 @@ final class MountDataTest {
                             .build());
         }
         MountData data = MountData.of(task).getFirst();
-        MountData.Storage storage = data.storage(transaction.state(), task);
+        MountStorage storage = MountStorage.of(transaction.state(), task, data);
         return data.getClass().getSimpleName()
                 + (storage == null ? "" : " " + storage.kind())
                 + (data.isDisposable(spec.getAnnotations()) ? " disposable" : "")

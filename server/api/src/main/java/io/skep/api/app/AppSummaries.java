@@ -17,7 +17,6 @@ import io.skep.control.image.WatchedService;
 import io.skep.control.verdict.ClusterApp;
 import io.skep.control.verdict.VerdictCache;
 import io.skep.control.volume.NamedMount;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AvailabilitySpan;
@@ -88,7 +87,7 @@ final class AppSummaries {
         List<Service> services = servicesByApp.getOrDefault(app, List.of());
         List<String> names = services.stream().map(DisplayFormat::serviceName).toList();
         List<String> volumes = services.stream()
-                .flatMap(service -> VolumeRecords.mounts(state, service).stream())
+                .flatMap(service -> NamedMount.ofAllSlots(state, service).stream())
                 .map(NamedMount::name)
                 .distinct()
                 .sorted()

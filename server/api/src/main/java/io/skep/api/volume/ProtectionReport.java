@@ -18,6 +18,7 @@ import io.skep.control.protect.PathConversion;
 import io.skep.control.protect.ProtectionScope;
 import io.skep.control.protect.ProtectionTrial;
 import io.skep.control.scheduler.NodeFit;
+import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.Replicas;
@@ -326,7 +327,7 @@ final class ProtectionReport {
         return state.services().values().stream()
                 .filter(service ->
                         !scope.services().contains(service) && networks(service).anyMatch(networks::contains))
-                .filter(service -> VolumeRecords.mounts(state, service).stream()
+                .filter(service -> NamedMount.ofAllSlots(state, service).stream()
                         .flatMap(mount -> Stream.ofNullable(state.volumes().get(mount.name())))
                         .anyMatch(volume -> method(volume) == Method.NONE && !SharedVolumeRules.isShared(volume)))
                 .map(DisplayFormat::serviceName)

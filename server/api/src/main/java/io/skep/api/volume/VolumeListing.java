@@ -56,7 +56,7 @@ final class VolumeListing {
         this.inventories = inventories;
         this.services = VolumeRecords.serviceNames(state);
         for (Service service : state.services().values()) {
-            for (NamedMount mount : VolumeRecords.mounts(state, service)) {
+            for (NamedMount mount : NamedMount.ofAllSlots(state, service)) {
                 add(
                         mount.name(),
                         new Mount(

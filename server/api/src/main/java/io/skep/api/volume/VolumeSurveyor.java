@@ -154,7 +154,7 @@ public final class VolumeSurveyor {
 
     private static Set<String> newNames(ClusterState state, Service service, boolean byPolicy, boolean byProtection) {
         ServiceSpec spec = service.getSpec();
-        List<NamedMount> mounts = new ArrayList<>(VolumeRecords.mounts(state, service));
+        List<NamedMount> mounts = new ArrayList<>(NamedMount.ofAllSlots(state, service));
         long slots = Math.max(
                 spec.getReplicated().getReplicas(), spec.getReplicatedJob().getTotalCompletions());
         if (!TaskStates.isGlobal(service) && NamedMount.of(service, 1).stream().anyMatch(NamedMount::perSlot)) {

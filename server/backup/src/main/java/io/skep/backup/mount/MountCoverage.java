@@ -112,7 +112,7 @@ public final class MountCoverage {
     }
 
     private List<MountStatus> list() {
-        Set<NamedMount> named = new LinkedHashSet<>(VolumeRecords.mounts(state, service));
+        Set<NamedMount> named = new LinkedHashSet<>(NamedMount.ofAllSlots(state, service));
         if (NamedMount.of(service, 1).stream().anyMatch(NamedMount::perSlot)) {
             ServiceSlots.withData(state, service).stream()
                     .flatMap(slot -> NamedMount.of(service, slot).stream())

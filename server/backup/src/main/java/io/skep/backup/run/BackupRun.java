@@ -12,6 +12,7 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
 import io.skep.control.volume.BackupLabels;
+import io.skep.control.volume.BackupRecords;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.store.ClusterState;
 import io.skep.wire.BackupReview;
@@ -203,7 +204,7 @@ public final class BackupRun {
     /** After an hour, an automatic backup counts as the owner's, so that a forgotten "skep run" cannot prevent it. */
     private static boolean isBusy(ClusterState state, String name, @Nullable InstantSource automatic) {
         VolumeRecord volume = state.volumes().get(name);
-        if (volume == null || VolumeJobs.isBackingUp(volume)) {
+        if (volume == null || BackupRecords.isBackingUp(volume)) {
             return false;
         }
         BackupReview review = volume.getBackupReview();

@@ -10,7 +10,6 @@ import io.skep.control.model.Rehearsal;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -122,7 +121,7 @@ public final class RehearsalState {
                 return "the storage at " + mount.getTarget();
             }
         }
-        for (NamedMount mount : VolumeRecords.mounts(state, service)) {
+        for (NamedMount mount : NamedMount.ofAllSlots(state, service)) {
             VolumeRecord volume = state.volumes().get(mount.name());
             if (mount.isWriter() && volume != null && volume.getKind() == VolumeRecord.Kind.SHARED) {
                 return "shared volume " + mount.name();

@@ -68,7 +68,7 @@ public final class OldNameReaper implements Loop {
         return Stream.of(
                         service,
                         service.toBuilder().setSpec(service.getPreviousSpec()).build())
-                .flatMap(version -> VolumeRecords.mounts(state, version).stream())
+                .flatMap(version -> NamedMount.ofAllSlots(state, version).stream())
                 .map(NamedMount::name);
     }
 

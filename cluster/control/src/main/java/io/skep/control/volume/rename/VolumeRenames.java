@@ -12,6 +12,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
 import io.skep.control.volume.SetAsideRecords;
@@ -165,7 +166,7 @@ public final class VolumeRenames {
     private static @Nullable String perNodeUse(ClusterState state, String name) {
         for (Service service : state.services().values()) {
             if (TaskStates.isGlobal(service)
-                    && VolumeRecords.mounts(state, service).stream()
+                    && NamedMount.ofAllSlots(state, service).stream()
                             .anyMatch(mount -> mount.name().equals(name))) {
                 return "the global service " + DisplayFormat.serviceName(service) + " has a volume " + name
                         + " on each node; copy the data with skep volume export and import";

@@ -6,6 +6,7 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
+import io.skep.control.volume.DataUsers;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -95,7 +96,7 @@ public final class ActivityLeases {
         }
         ClusterState state = transaction.state();
         Activity activity = RecordedActivities.lease(lease).stoppingTasks(true);
-        if (Holds.users(state, activity.data()).findAny().isPresent()) {
+        if (DataUsers.activeTasks(state, activity.data()).findAny().isPresent()) {
             new Activities(state).require(activity);
         }
         for (String name : activity.data()) {

@@ -4,14 +4,9 @@ import io.skep.apitypes.ErrorCode;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.model.TaskStates;
-import io.skep.store.ClusterState;
-import io.skep.wire.Task;
 import io.skep.wire.VolumeHold;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
-import java.util.Collection;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Places and releases holds. While a volume is held, its tasks are stopped and their replacements stay pending. */
@@ -46,20 +41,5 @@ public final class Holds {
 
     public static boolean isHeldBy(VolumeRecord volume, String holderId) {
         return volume.hasHold() && volume.getHold().getHolder().equals(holderId);
-    }
-
-    /**
-     * Returns whether no task uses these volumes any longer. A task on a node that is down may still write, which
-     * matters only on the node that does the work.
-     */
-    public static boolean haveStopped(ClusterState state, Collection<String> volumes, String nodeId) {
-        return users(state, volumes)
-                .allMatch(task -> !task.getNodeId().equals(nodeId) && TaskStates.isStopped(state, task));
-    }
-
-    static Stream<Task> users(ClusterState state, Collection<String> volumes) {
-        return volumes.stream()
-                .flatMap(name -> state.tasksOfVolume(name).stream())
-                .filter(task -> !TaskStates.isTerminal(task));
     }
 }

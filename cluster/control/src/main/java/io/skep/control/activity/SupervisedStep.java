@@ -1,5 +1,6 @@
 package io.skep.control.activity;
 
+import io.skep.control.volume.DataUsers;
 import io.skep.store.ClusterState;
 import java.time.Duration;
 import java.time.Instant;
@@ -92,7 +93,7 @@ public final class SupervisedStep {
     }
 
     boolean haveTasksStopped(ClusterState state) {
-        return awaitsTasks() && Holds.haveStopped(state, stopping, workingNodeId);
+        return awaitsTasks() && DataUsers.haveStopped(state, stopping, workingNodeId);
     }
 
     @Nullable
@@ -100,7 +101,7 @@ public final class SupervisedStep {
         if (limit != null || !awaitsTasks()) {
             return limit;
         }
-        long graceSeconds = Holds.users(state, stopping)
+        long graceSeconds = DataUsers.activeTasks(state, stopping)
                 .mapToLong(task ->
                         task.getSpec().getContainer().getStopGracePeriod().getSeconds())
                 .max()

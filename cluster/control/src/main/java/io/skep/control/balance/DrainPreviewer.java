@@ -14,7 +14,7 @@ import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.TrialPlacement;
 import io.skep.control.volume.DataArchitecture;
 import io.skep.control.volume.DataRecords;
-import io.skep.control.volume.IdleUsers;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.MountStorage;
 import io.skep.control.volume.MountStorage.Location;
@@ -124,11 +124,11 @@ public final class DrainPreviewer {
     private Map<MountStorage, Set<String>> users(List<Task> tasks) {
         Map<MountStorage, Set<String>> users =
                 new TreeMap<>(Comparator.comparing(MountStorage::kind).thenComparing(MountStorage::name));
-        Map<String, Set<String>> mounting = VolumeRecords.serviceNames(state);
+        Map<String, Set<String>> mounting = DataUsers.serviceNames(state);
         VolumeRecords.pinnedTo(state, nodeId)
                 .forEach(name -> users.put(
                         new MountStorage(name, Location.PINNED), new TreeSet<>(mounting.getOrDefault(name, Set.of()))));
-        for (Task task : Stream.concat(tasks.stream(), new IdleUsers(state).tasks().stream())
+        for (Task task : Stream.concat(tasks.stream(), DataUsers.idleTasks(state).stream())
                 .toList()) {
             for (MountData mount : MountData.of(task)) {
                 MountStorage data = MountStorage.of(state, task, mount);
@@ -202,7 +202,7 @@ public final class DrainPreviewer {
         VolumeRecord volume = state.volumes().get(data.name());
         if (data.kind() == Location.PINNED && volume != null) {
             String targetId = targetId(volume);
-            String idle = VolumeRecords.activeTasks(state, volume.getName()).isEmpty()
+            String idle = DataUsers.activeTasks(state, volume.getName()).isEmpty()
                     ? "no task runs; the next one starts there"
                     : "";
             String reason = !targetId.isEmpty() ? idle : services.isEmpty() ? "no service uses it" : obstacle(volume);

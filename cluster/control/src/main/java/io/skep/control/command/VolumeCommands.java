@@ -12,6 +12,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.control.volume.VolumeAdoption;
@@ -102,7 +103,7 @@ final class VolumeCommands {
     }
 
     private static void remove(Transaction transaction, VolumeRecord volume) {
-        VolumeRecords.requireUnused(transaction.state(), volume.getName());
+        DataUsers.requireUnused(transaction.state(), volume.getName());
         if (Replicas.hasReplicas(volume) || volume.hasPeriodic()) {
             ReplicaCommands.remove(
                     transaction,

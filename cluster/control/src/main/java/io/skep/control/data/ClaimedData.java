@@ -5,6 +5,7 @@ import io.skep.common.label.StackLabels;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.MountData;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.control.volume.SharedVolumeRules;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -41,7 +42,7 @@ public final class ClaimedData {
                 byServiceName.put(service.getSpec().getAnnotations().getName(), claimant);
             }
         }
-        for (DataRecord data : DataRecords.all(state)) {
+        for (DataRecord data : RecordedMounts.records(state)) {
             for (DataUse use : data.getUsesList()) {
                 Claimant claimant = byServiceName.get(use.getService());
                 if (claimant != null) {

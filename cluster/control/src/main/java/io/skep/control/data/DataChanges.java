@@ -4,6 +4,7 @@ import io.skep.common.ReferenceGrammar;
 import io.skep.common.label.StackLabels;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ContainerSpec;
@@ -52,7 +53,7 @@ public final class DataChanges {
         this.stack = stackOf(services.getFirst());
         this.services = services;
         this.wholeStack = wholeStack;
-        for (DataRecord data : DataRecords.all(state)) {
+        for (DataRecord data : RecordedMounts.records(state)) {
             for (DataUse each : data.getUsesList()) {
                 Use use = new Use(data.getSource(), each);
                 usesBySource

@@ -12,6 +12,7 @@ import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NodeSelection;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.control.volume.VolumeObstacle;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataUse;
@@ -62,7 +63,7 @@ public final class DataPlacement {
             if (isBindVolume(mount) && HostPathMount.keepsDockerPlacement(state, mount.service())) {
                 continue;
             }
-            List<DataUse> copies = DataRecords.copiesFor(state, mount);
+            List<DataUse> copies = RecordedMounts.copiesFor(state, mount);
             boolean resumed = copies.stream().noneMatch(DataRecords::isActive);
             // Once all replicas have started, they are spread as if they had no data.
             if (!mount.perNode() || !copies.stream().allMatch(DataRecords::isActive)) {

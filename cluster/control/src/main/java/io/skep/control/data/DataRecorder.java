@@ -7,6 +7,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.FormerImages;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -220,7 +221,7 @@ public final class DataRecorder implements Loop {
         Map<String, Service> services = new TreeMap<>(work.removedServices);
         state.services().values().forEach(service -> services.put(service.getId(), service));
         services.forEach((id, service) -> {
-            for (Task task : DataRecords.latestTasks(state, id)) {
+            for (Task task : RecordedMounts.latestTasks(state, id)) {
                 DataMount.of(task, service.getSpec()).forEach(mount -> ledger.started(task, mount));
                 ledger.reported(task);
                 work.serviceIds.add(id);

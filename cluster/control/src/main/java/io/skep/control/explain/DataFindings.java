@@ -13,6 +13,7 @@ import io.skep.control.model.Nodes;
 import io.skep.control.volume.BackupMounts;
 import io.skep.control.volume.DataMount;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.SetAsideRecords;
@@ -87,7 +88,7 @@ public final class DataFindings {
 
     /** Returns the volumes and host paths that any service mounts, also read-only or without tasks. */
     private static Set<String> mounted(ClusterState state) {
-        Set<String> sources = new HashSet<>(VolumeRecords.serviceNames(state).keySet());
+        Set<String> sources = new HashSet<>(DataUsers.serviceNames(state).keySet());
         for (Service service : state.services().values()) {
             DataMount.of(service, 1).forEach(mount -> sources.add(mount.source()));
             for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {

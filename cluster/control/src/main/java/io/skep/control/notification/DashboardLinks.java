@@ -4,7 +4,7 @@ import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.control.login.DashboardSite;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.DataUsers;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Service;
@@ -49,7 +49,7 @@ public final class DashboardLinks {
 
     private String volume(String name) {
         if (servicesByVolume == null) {
-            servicesByVolume = VolumeRecords.serviceNames(state);
+            servicesByVolume = DataUsers.serviceNames(state);
         }
         return servicesByVolume.getOrDefault(name, Set.of()).stream()
                 .findFirst()

@@ -8,7 +8,7 @@ import io.skep.control.data.HostPathSurvey;
 import io.skep.control.model.Constraints;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.HostPathMoves;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.ServiceSlots;
@@ -166,7 +166,7 @@ public record MountNeed(Service service, MountData data, Need need, String reaso
                 .anyMatch(volume -> !volume.getHostPath().isEmpty()
                         && !volume.getProtection().getStack().isEmpty()
                         && MountLabels.overlap(host.path(), volume.getHostPath())
-                        && HostPathMoves.users(state, volume).contains(service));
+                        && DataUsers.ofHostPath(state, volume).contains(service));
     }
 
     private MountNeed readOnly(

@@ -10,6 +10,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.VolumeRecords;
@@ -86,7 +87,7 @@ public record PathConversion(ConvertedPath path, String volume, List<String> rec
         } else if (StackUpdates.isActive(state, stack)) {
             throw refusal(hostPath, "the stack is being deployed; try again afterwards");
         } else if (records.stream()
-                .flatMap(each -> VolumeRecords.activeTasks(state, each.getName()).stream())
+                .flatMap(each -> DataUsers.activeTasks(state, each.getName()).stream())
                 .anyMatch(task -> task.getStatus().getState() == TaskState.PREPARING
                         || task.getStatus().getContainer().getStorage().getFaultsCount() > 0)) {
             // The mount point of a missing disk may have stray files.

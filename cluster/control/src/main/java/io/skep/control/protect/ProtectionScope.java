@@ -2,10 +2,9 @@ package io.skep.control.protect;
 
 import io.skep.control.dependency.DependencyStartup;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.volume.HostPathMoves;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.Replicas;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ProtectionSettings;
@@ -30,7 +29,7 @@ public record ProtectionScope(
         String stack, ProtectionSettings settings, List<Service> services, List<MountNeed> mounts) {
     /** Returns the scopes of the protected stacks, by name. */
     static List<ProtectionScope> all(ClusterState state) {
-        Map<String, Set<String>> users = VolumeRecords.serviceNames(state);
+        Map<String, Set<String>> users = DataUsers.serviceNames(state);
         return ProtectedMounts.choices(state).keySet().stream()
                 .filter(stack -> ProtectedMounts.isProtected(state, stack))
                 .sorted()
@@ -40,7 +39,7 @@ public record ProtectionScope(
 
     /** Reads all services. */
     public static ProtectionScope of(ClusterState state, String stack) {
-        return of(state, stack, VolumeRecords.serviceNames(state));
+        return of(state, stack, DataUsers.serviceNames(state));
     }
 
     private static ProtectionScope of(ClusterState state, String stack, Map<String, Set<String>> users) {
@@ -62,7 +61,7 @@ public record ProtectionScope(
                         mount.need() == MountNeed.Need.COPY ? mount.records(state) : List.<VolumeRecord>of()) {
                     users.getOrDefault(volume.getName(), Set.of()).forEach(add);
                     if (!volume.getHostPath().isEmpty()) {
-                        open.addAll(HostPathMoves.users(state, volume));
+                        open.addAll(DataUsers.ofHostPath(state, volume));
                     }
                 }
             }

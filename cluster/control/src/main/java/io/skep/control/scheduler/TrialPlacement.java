@@ -2,9 +2,9 @@ package io.skep.control.scheduler;
 
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.ProtectedMounts;
 import io.skep.control.volume.VolumePlacement;
-import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
@@ -59,7 +59,7 @@ public final class TrialPlacement {
 
     /** Gives a volume to another node, as a completed move does. */
     public void handOver(VolumeRecord volume, String nodeId) {
-        VolumeRecords.activeTasks(trial.state(), volume.getName()).forEach(this::stop);
+        DataUsers.activeTasks(trial.state(), volume.getName()).forEach(this::stop);
         trial.put(
                 Kind.VOLUME,
                 volume.toBuilder()

@@ -9,7 +9,7 @@ import io.skep.control.model.PlatformMatcher;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataMount;
-import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -175,7 +175,7 @@ final class ImagePulls {
     private List<String> nodesWithData(Service service) {
         return DataMount.of(service, 1).stream()
                 .filter(mount -> !mount.perNode() && mount.slot() == 0 && !mount.disposable())
-                .flatMap(mount -> DataRecords.copiesFor(before, mount).stream())
+                .flatMap(mount -> RecordedMounts.copiesFor(before, mount).stream())
                 .map(DataUse::getNodeId)
                 .toList();
     }

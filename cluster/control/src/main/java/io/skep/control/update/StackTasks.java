@@ -1,6 +1,5 @@
 package io.skep.control.update;
 
-import io.skep.control.activity.Holds;
 import io.skep.control.dependency.Dependency;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
@@ -8,6 +7,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.orchestrator.SlotKey;
 import io.skep.control.orchestrator.Slots;
 import io.skep.control.orchestrator.TaskReplacer;
+import io.skep.control.volume.DataUsers;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
@@ -57,7 +57,7 @@ final class StackTasks {
         return live.isEmpty()
                 && (!update.getProtectsData()
                         || update.getNodesList().stream()
-                                .allMatch(work -> Holds.haveStopped(
+                                .allMatch(work -> DataUsers.haveStopped(
                                         state,
                                         work.getVolumesList().stream()
                                                 .map(VolumeClaim::getName)

@@ -9,7 +9,7 @@ import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.BackupMountPinner;
-import io.skep.control.volume.HostPathMoves;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.ManagedBinds;
 import io.skep.control.volume.MountData;
 import io.skep.control.volume.NamedMount;
@@ -55,7 +55,7 @@ final class WritableData {
     WritableData(ClusterState before, ClusterState after, StackUpdate update) {
         this.before = before;
         this.update = update;
-        this.users = VolumeRecords.serviceNames(before);
+        this.users = DataUsers.serviceNames(before);
         for (Service service : StackUpdates.services(before, update.getStack())) {
             // Each run of a job has new volumes.
             if (!TaskStates.isJob(service)) {
@@ -234,7 +234,7 @@ final class WritableData {
         } else if (data != null && data.getShared()) {
             return "is on shared storage; use a local disk";
         }
-        return HostPathMoves.users(before, volume).stream()
+        return DataUsers.ofHostPath(before, volume).stream()
                 .filter(user -> !StackUpdates.stackOf(user).equals(update.getStack()))
                 .findAny()
                 .map(_ -> "is also mounted outside the stack; put its services in one stack")

@@ -12,6 +12,7 @@ import io.skep.control.model.TaskStates;
 import io.skep.control.scheduler.NodeFit;
 import io.skep.control.scheduler.TrialPlacement;
 import io.skep.control.volume.DataArchitecture;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.MountStorage;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
@@ -71,7 +72,7 @@ final class LossTrial {
         addInStartOrder(tasks);
         for (VolumeRecord volume : state.volumes().values()) {
             if (PeriodicCopies.standbyId(volume).equals(lost.getId())) {
-                VolumeRecords.activeTasks(state, volume.getName()).stream()
+                DataUsers.activeTasks(state, volume.getName()).stream()
                         .flatMap(task -> Stream.ofNullable(state.services().get(task.getServiceId())))
                         .forEach(service -> add(withoutStandby(service, volume)));
             }

@@ -2,7 +2,7 @@ package io.skep.control.verdict;
 
 import io.skep.common.label.StackLabels;
 import io.skep.control.model.Lookups;
-import io.skep.control.volume.IdleUsers;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.wire.ContainerSpec;
@@ -38,7 +38,7 @@ public final class StandbyTaskSpecs {
 
     /** Returns the task that a slot would get next, without addresses. */
     public static Task next(ClusterState state, Service service, long slot) {
-        Task.Builder task = IdleUsers.nextTask(service, slot).toBuilder();
+        Task.Builder task = DataUsers.nextTask(service, slot).toBuilder();
         if (service.getSpec().getTask().hasLogDriver()) {
             task.setLogDriver(service.getSpec().getTask().getLogDriver());
         }

@@ -172,7 +172,7 @@ public final class BackupMountPinner implements Loop {
                                 service.getSpec().getAnnotations(), bind.mount().getTarget())
                         || ProtectedMounts.lists(service, bind.mount().getTarget()));
         List<String> nodeIds = stopped
-                ? HostPathMoves.lastNodes(state, service, bind.hostPath())
+                ? DataUsers.lastNodes(state, service, bind.hostPath())
                 : tasks.stream().map(Task::getNodeId).distinct().toList();
         Node node = nodeIds.size() == 1 ? state.nodes().get(nodeIds.getFirst()) : null;
         return node != null

@@ -2,21 +2,16 @@ package io.skep.control.volume;
 
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
-import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
 import io.skep.wire.Node;
-import io.skep.wire.Service;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import io.skep.wire.VolumeRecord;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +21,14 @@ public final class DataRecords {
 
     public static boolean isHostPath(String source) {
         return source.startsWith("/");
+    }
+
+    /** Returns whether the host path of a record is a normalized path, or lies above it. */
+    public static boolean covers(VolumeRecord volume, String path) {
+        String own = volume.getHostPath();
+        return !own.isEmpty()
+                && path.startsWith(own)
+                && (path.length() == own.length() || path.charAt(own.length()) == '/');
     }
 
     /** Returns "volume NAME" or "host path PATH". */
@@ -66,29 +69,6 @@ public final class DataRecords {
                 : data.getUsesList().stream()
                         .filter(use -> isLatestCopy(use) && !use.getMissing())
                         .toList();
-    }
-
-    /**
-     * Returns the latest copies of a mount's source that its service has used. A service that is new to the source,
-     * perhaps because it or its stack was renamed, gets those of the last user, unless that still runs.
-     */
-    public static List<DataUse> copiesFor(ClusterState state, DataMount mount) {
-        List<DataUse> all = uses(state, mount.source());
-        List<DataUse> latest = latestCopies(state, mount.source());
-        Predicate<DataUse> ofService =
-                use -> use.getStack().equals(mount.stack()) && use.getService().equals(mount.service());
-        if (all.stream().anyMatch(ofService)) {
-            return latest.stream().filter(ofService).toList();
-        } else if (latest.isEmpty() || all.stream().anyMatch(DataRecords::isActive)) {
-            return List.of();
-        }
-        DataUse last = latest.reversed().stream()
-                .filter(use -> use.getStack().equals(mount.stack()))
-                .findFirst()
-                .orElse(latest.getLast());
-        return latest.stream()
-                .filter(use -> DataMount.Key.of(use).equals(DataMount.Key.of(last)))
-                .toList();
     }
 
     /** Returns the name of the node of a use, even if that node has been removed. */
@@ -135,46 +115,5 @@ public final class DataRecords {
         return TaskStates.hasRun(task)
                 || (task.getStatus().getState() == TaskState.SHUTDOWN
                         && !task.getStatus().getContainer().getContainerId().isEmpty());
-    }
-
-    /** Returns the task that has started last in each slot of a service, if it may have data. Oldest first. */
-    public static List<Task> latestTasks(ClusterState state, String serviceId) {
-        Comparator<Task> byAge = Comparator.comparing(TaskStates::createdAt).thenComparing(Task::getId);
-        Map<String, Task> bySlot = new TreeMap<>();
-        for (Task task : state.tasksOfService(serviceId)) {
-            if (DataMount.mayHaveAny(task) && hasStarted(task)) {
-                bySlot.merge(
-                        task.getSlot() == 0 ? task.getNodeId() : Long.toString(task.getSlot()),
-                        task,
-                        (one, other) -> byAge.compare(one, other) > 0 ? one : other);
-            }
-        }
-        return bySlot.values().stream().sorted(byAge).toList();
-    }
-
-    /**
-     * Returns all records, by source. Until the cluster stores them, they are derived from the tasks of its services.
-     */
-    public static List<DataRecord> all(ClusterState state) {
-        if (state.dataRecords().size() > 0 || FeatureLevel.inUse(state) >= FeatureLevel.OBSERVED_APPS) {
-            return state.dataRecords().values().stream()
-                    .sorted(Comparator.comparing(DataRecord::getSource))
-                    .toList();
-        }
-        Map<String, DataRecord.Builder> derived = new TreeMap<>();
-        for (Service service : state.services().values()) {
-            for (Task task : latestTasks(state, service.getId())) {
-                for (DataMount mount : DataMount.of(task, service.getSpec())) {
-                    derived.computeIfAbsent(
-                                    mount.source(),
-                                    source -> DataRecord.newBuilder().setSource(source))
-                            .addUses(mount.use(state, task));
-                }
-            }
-        }
-        return derived.values().stream()
-                .map(data -> withUses(
-                        data.build(), data.getUsesList().stream().distinct().toList()))
-                .toList();
     }
 }

@@ -30,7 +30,7 @@ public final class FormerImages {
     public static void record(Transaction transaction, Service removed) {
         String name = DisplayFormat.serviceName(removed);
         // The image of the spec may never have started.
-        String image = DataRecords.latestTasks(transaction.state(), removed.getId()).stream()
+        String image = RecordedMounts.latestTasks(transaction.state(), removed.getId()).stream()
                 .map(Task::getSpec)
                 .findFirst()
                 .orElse(removed.getSpec().getTask())

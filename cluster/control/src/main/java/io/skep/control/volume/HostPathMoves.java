@@ -5,7 +5,6 @@ import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.model.NodeCapabilities;
-import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
@@ -22,7 +21,6 @@ import io.skep.wire.Task;
 import io.skep.wire.VolumeRecord;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -34,21 +32,13 @@ import org.jspecify.annotations.Nullable;
 public final class HostPathMoves {
     private HostPathMoves() {}
 
-    /** Returns whether the normalized path of a record is another path or lies above it. */
-    private static boolean contains(VolumeRecord volume, String path) {
-        String own = volume.getHostPath();
-        return !own.isEmpty()
-                && path.startsWith(own)
-                && (path.length() == own.length() || path.charAt(own.length()) == '/');
-    }
-
     /** Returns the records of the same node whose host paths overlap with that of a record. */
     static List<VolumeRecord> overlapping(ClusterState state, VolumeRecord volume) {
         return volume.getHostPath().isEmpty()
                 ? List.of()
                 : state.volumes().values().stream()
                         .filter(other -> other.getNodeId().equals(volume.getNodeId())
-                                && (contains(volume, other.getHostPath()) || contains(other, volume.getHostPath())))
+                                && (DataRecords.covers(volume, other.getHostPath()) || DataRecords.covers(other, volume.getHostPath())))
                         .toList();
     }
 
@@ -65,8 +55,8 @@ public final class HostPathMoves {
         } else if (!NodeCapabilities.managersSupport(state, FeatureLevel.DATA_ACTIVITIES)) {
             return "a manager runs a Skep version that cannot move the host path " + path + "; upgrade it";
         }
-        for (Service service : users(state, volume)) {
-            for (Mount mount : mountsIn(volume, service)) {
+        for (Service service : DataUsers.ofHostPath(state, volume)) {
+            for (Mount mount : DataUsers.mountsIn(volume, service)) {
                 if (state.volumes().get(BackupMounts.bindName(DisplayFormat.serviceName(service), mount.getSource()))
                         == null) {
                     return "service " + DisplayFormat.serviceName(service) + " also mounts " + mount.getSource()
@@ -80,22 +70,11 @@ public final class HostPathMoves {
         return null;
     }
 
-    /**
-     * Returns the services that use a host path on its node, running or stopped, by name. Reads all services. One of
-     * another stack that mounts a directory above it, such as a file manager, does not count.
-     */
-    public static List<Service> users(ClusterState state, VolumeRecord volume) {
-        return state.services().values().stream()
-                .filter(service -> !mountsIn(volume, service).isEmpty() && uses(state, service, volume.getNodeId()))
-                .sorted(Comparator.comparing(DisplayFormat::serviceName))
-                .toList();
-    }
-
     /** Returns which other service's files a move would replace, or null. The node sees only those that are running. */
     public static @Nullable String occupied(ClusterState state, VolumeRecord volume, Node target) {
         // Every standby is checked often, and parsing all mounts is slow.
         if (state.dataRecords().values().stream()
-                .filter(data -> contains(volume, data.getSource()))
+                .filter(data -> DataRecords.covers(volume, data.getSource()))
                 .flatMap(data -> data.getUsesList().stream())
                 .noneMatch(use -> use.getNodeId().equals(target.getId()))) {
             return null;
@@ -103,50 +82,16 @@ public final class HostPathMoves {
         for (Service service : state.services().values()) {
             for (Mount mount : ManagedBinds.binds(service.getSpec().getTask()).toList()) {
                 String path = MountLabels.normalized(mount.getSource());
-                if (contains(volume, path)
+                if (DataRecords.covers(volume, path)
                         && !TaskStates.isJob(service)
-                        && lastNodes(state, service, path).contains(target.getId())
-                        && !uses(state, service, volume.getNodeId())) {
+                        && DataUsers.lastNodes(state, service, path).contains(target.getId())
+                        && !DataUsers.usesNode(state, service, volume.getNodeId())) {
                     return "service " + DisplayFormat.serviceName(service) + " has its own files in " + path
                             + " there; give it another path, or choose another node";
                 }
             }
         }
         return null;
-    }
-
-    private static List<Mount> mountsIn(VolumeRecord volume, Service service) {
-        // Rules out most services without parsing their mounts.
-        List<String> names = List.of(volume.getHostPath().split("/", -1));
-        if (!StackUpdates.stackOf(service).equals(volume.getStack())
-                && service.getSpec().getTask().getContainer().getMountsList().stream()
-                        .noneMatch(mount -> names.stream().allMatch(mount.getSource()::contains))) {
-            return List.of();
-        }
-        return ManagedBinds.binds(service.getSpec().getTask())
-                .filter(mount -> contains(volume, MountLabels.normalized(mount.getSource()))
-                        || (StackUpdates.stackOf(service).equals(volume.getStack())
-                                && MountLabels.isReplaceable(mount.getSource())
-                                && volume.getHostPath().startsWith(MountLabels.normalized(mount.getSource()) + "/")))
-                .toList();
-    }
-
-    private static boolean uses(ClusterState state, Service service, String nodeId) {
-        return state.tasksOfService(service.getId()).stream()
-                        .anyMatch(task -> task.getNodeId().equals(nodeId) && !TaskStates.isTerminal(task))
-                || (!TaskStates.isJob(service)
-                        && ManagedBinds.binds(service.getSpec().getTask())
-                                .anyMatch(mount -> lastNodes(state, service, MountLabels.normalized(mount.getSource()))
-                                        .contains(nodeId)));
-    }
-
-    /** Returns the IDs of the nodes on which a stack's service has last written to a path. */
-    static List<String> lastNodes(ClusterState state, Service service, String path) {
-        return DataRecords.latestCopies(state, path).stream()
-                .filter(use -> use.getService().equals(DisplayFormat.serviceName(service)))
-                .map(DataUse::getNodeId)
-                .distinct()
-                .toList();
     }
 
     /**
@@ -194,7 +139,7 @@ public final class HostPathMoves {
             return;
         }
         for (VolumeRecord other : overlapping(state, before)) {
-            if (contains(before, other.getHostPath()) && isManaged(state, other)) {
+            if (DataRecords.covers(before, other.getHostPath()) && isManaged(state, other)) {
                 transaction.put(Kind.VOLUME, VolumeRecords.withOwner(state, other, owner, now));
             }
         }

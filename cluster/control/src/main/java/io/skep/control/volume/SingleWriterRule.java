@@ -36,7 +36,7 @@ final class SingleWriterRule {
             return null;
         }
         // The index has no order, and the reason must not change between passes.
-        return VolumeRecords.activeTasks(state, volume.getName()).stream()
+        return DataUsers.activeTasks(state, volume.getName()).stream()
                 .filter(other -> other.getNodeId().equals(nodeId) && TaskStates.isDesired(other))
                 .flatMap(other -> Stream.ofNullable(conflict(state, volume, task, own, other)))
                 .min(Comparator.comparing(VolumeObstacle::cause))

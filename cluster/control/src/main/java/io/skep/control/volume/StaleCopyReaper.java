@@ -112,7 +112,7 @@ public final class StaleCopyReaper implements Loop {
     }
 
     private static boolean isMounted(ClusterState state, VolumeRecord volume) {
-        return VolumeRecords.serviceNames(state).containsKey(volume.getName());
+        return DataUsers.serviceNames(state).containsKey(volume.getName());
     }
 
     /** Returns whether a time has come, and otherwise wakes up for it. */

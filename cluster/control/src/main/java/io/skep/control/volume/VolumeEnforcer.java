@@ -207,7 +207,7 @@ public final class VolumeEnforcer implements Loop {
         if (volume == null || keepsTasksUntilChosen(volume)) {
             return;
         }
-        List<Task> evicted = VolumeRecords.activeTasks(transaction.state(), name).stream()
+        List<Task> evicted = DataUsers.activeTasks(transaction.state(), name).stream()
                 .filter(task -> TaskStates.isDesired(task)
                         && (volume.hasHold()
                                 || !VolumeRecords.isCurrent(volume, task)

@@ -1,11 +1,9 @@
 package io.skep.control.volume;
 
 import io.skep.common.OldDataAdvice;
-import io.skep.control.model.NetworkGroups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
@@ -13,23 +11,14 @@ import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
-import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeMove;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,81 +33,6 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
 
     /** Each record of a move names all its volumes, so the size of a log entry grows with the square of this. */
     private static final int VOLUMES_MAX = 64;
-
-    /** Finds the groups in one state. Creating it reads all services. */
-    public static final class Finder {
-        private final ClusterState state;
-        private final NetworkGroups networkGroups;
-        private final Map<String, List<Task>> tasksByVolume = new HashMap<>();
-        private final Map<String, List<VolumeRecord>> periodicByStack;
-
-        public Finder(ClusterState state) {
-            this.state = state;
-            this.networkGroups = new NetworkGroups(state);
-            this.periodicByStack = state.volumes().values().stream()
-                    .filter(volume -> PeriodicCopies.isActive(volume)
-                            && !volume.getStack().isEmpty())
-                    .collect(Collectors.groupingBy(VolumeRecord::getStack));
-            for (Service service : state.services().values()) {
-                if (NamedMount.mayHaveAny(service) && !TaskStates.isGlobal(service)) {
-                    add(service);
-                }
-            }
-        }
-
-        private void add(Service service) {
-            Map<Long, Task> slots = new TreeMap<>();
-            state.tasksOfService(service.getId()).stream()
-                    .filter(task -> TaskStates.isDesired(task) && !TaskStates.isTerminal(task))
-                    .sorted(Comparator.comparing(TaskStates::createdAt).thenComparing(Task::getId))
-                    .forEach(task -> slots.put(task.getSlot(), task));
-            for (Task task : slots.values()) {
-                // Its replacement on the target will have the current spec.
-                Task next =
-                        task.toBuilder().setSpec(service.getSpec().getTask()).build();
-                for (NamedMount mount : NamedMount.of(next)) {
-                    tasksByVolume
-                            .computeIfAbsent(mount.name(), _ -> new ArrayList<>())
-                            .add(next);
-                }
-            }
-        }
-
-        /** Adds the tasks that share a network namespace with these, and so must be on the same node. */
-        private List<Task> withNetworkGroups(List<Task> tasks) {
-            List<Task> all = new ArrayList<>(tasks);
-            tasks.forEach(task -> all.addAll(networkGroups.members(task)));
-            return all;
-        }
-
-        /** Returns the smallest group that contains the volumes, which have one owner. */
-        public VolumeGroup of(List<VolumeRecord> wanted) {
-            String sourceId = wanted.getFirst().getNodeId();
-            Map<String, VolumeRecord> volumes = new TreeMap<>();
-            Map<String, Task> tasks = new TreeMap<>();
-            Deque<VolumeRecord> open = new ArrayDeque<>(wanted);
-            for (VolumeRecord volume = open.poll(); volume != null; volume = open.poll()) {
-                if (volumes.put(volume.getName(), volume) != null) {
-                    continue;
-                }
-                open.addAll(HostPathMoves.overlapping(state, volume));
-                if (PeriodicCopies.isActive(volume)) {
-                    periodicByStack.getOrDefault(volume.getStack(), List.of()).stream()
-                            .filter(other -> other.getNodeId().equals(sourceId))
-                            .forEach(open::add);
-                }
-                for (Task task : withNetworkGroups(tasksByVolume.getOrDefault(volume.getName(), List.of()))) {
-                    if (tasks.put(task.getId(), task) == null) {
-                        VolumePlacement.of(state, task).volumes().stream()
-                                .filter(other -> other.getKind() == VolumeRecord.Kind.PINNED
-                                        && other.getNodeId().equals(sourceId))
-                                .forEach(open::add);
-                    }
-                }
-            }
-            return new VolumeGroup(sourceId, List.copyOf(volumes.values()), List.copyOf(tasks.values()));
-        }
-    }
 
     /** Returns the same group with its records from a later state. */
     public VolumeGroup in(ClusterState later) {

@@ -101,7 +101,7 @@ public final class VolumeJobs {
         VolumeRecord volume = state.volumes().get(request.getVolume());
         if (volume == null) {
             // The tasks of a volume without a record have no claims, so a hold would not stop them.
-            VolumeRecords.requireUnused(state, request.getVolume());
+            DataUsers.requireUnused(state, request.getVolume());
             volume = VolumeRecord.newBuilder()
                     .setName(request.getVolume())
                     .setUid(id)

@@ -337,7 +337,7 @@ public final class VolumePlacement {
                 .filter(volume -> volume.getNodeId().equals(nodeId) && !SharedVolumeRules.isShared(volume))
                 .map(VolumeRecord::getName);
         Stream<String> unpinned = DataMount.of(state, task).stream()
-                .filter(mount -> DataRecords.copiesFor(state, mount).stream()
+                .filter(mount -> RecordedMounts.copiesFor(state, mount).stream()
                         .anyMatch(use -> use.getNodeId().equals(nodeId)
                                 && !DataRecords.isActive(use)
                                 && DataRecords.pinning(state, mount.source(), use) == null))

@@ -1,17 +1,13 @@
 package io.skep.control.volume;
 
 import io.skep.control.activity.RecordedActivities;
-import io.skep.control.model.CommandException;
-import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;
-import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
@@ -19,11 +15,8 @@ import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSettings;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,13 +107,6 @@ public final class VolumeRecords {
                 .anyMatch(copy -> copy.getNodeId().equals(nodeId));
     }
 
-    /** Returns the tasks that may still have a volume mounted: all that their nodes have not reported as terminated. */
-    public static List<Task> activeTasks(ClusterState state, String name) {
-        return state.tasksOfVolume(name).stream()
-                .filter(task -> !TaskStates.isTerminal(task))
-                .toList();
-    }
-
     /** Returns a task's claim on a volume, or null. */
     public static @Nullable VolumeClaim claim(Task task, String name) {
         for (VolumeClaim claim : task.getVolumeClaimsList()) {
@@ -186,38 +172,5 @@ public final class VolumeRecords {
     public static String nodeName(ClusterState state, String nodeId) {
         Node node = state.nodes().get(nodeId);
         return node == null ? nodeId : DisplayFormat.name(node);
-    }
-
-    /**
-     * Checks that no service mounts a volume, except for those that are down. Reads all services.
-     *
-     * @throws CommandException naming the services
-     */
-    public static void requireUnused(ClusterState state, String name) {
-        Set<String> services =
-                serviceNames(state, service -> !service.getDown()).get(name);
-        if (services != null) {
-            throw new CommandException(
-                    Code.FAILED_PRECONDITION,
-                    "volume " + name + " is in use by service " + String.join(", ", services)
-                            + "; remove the service or its mount first, or run: skep compose down");
-        }
-    }
-
-    /** Returns the names of the services that mount each local named volume. Reads all services. */
-    public static Map<String, Set<String>> serviceNames(ClusterState state) {
-        return serviceNames(state, _ -> true);
-    }
-
-    /** The same for some of the services. */
-    public static Map<String, Set<String>> serviceNames(ClusterState state, Predicate<Service> included) {
-        Map<String, Set<String>> names = new TreeMap<>();
-        for (Service service :
-                state.services().values().stream().filter(included).toList()) {
-            for (NamedMount mount : NamedMount.ofAllSlots(state, service)) {
-                names.computeIfAbsent(mount.name(), _ -> new TreeSet<>()).add(DisplayFormat.serviceName(service));
-            }
-        }
-        return names;
     }
 }

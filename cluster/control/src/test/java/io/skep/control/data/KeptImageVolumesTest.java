@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.volume.AnonymousVolumes;
-import io.skep.control.volume.DataRecords;
 import io.skep.control.volume.KeptImageVolumes;
 import io.skep.control.volume.MountData;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Command;
@@ -54,7 +54,7 @@ final class KeptImageVolumesTest {
         shop.deployOnB(fromSkep());
         shop.remove(DB);
         if (kind.equals("recorded by 0.4")) {
-            DataRecord.Builder data = DataRecords.all(shop.cluster.state()).getFirst().toBuilder();
+            DataRecord.Builder data = RecordedMounts.records(shop.cluster.state()).getFirst().toBuilder();
             data.getUsesBuilder(0).clearImage();
             shop.cluster.change(transaction -> transaction.put(Kind.DATA, data.build()));
         }

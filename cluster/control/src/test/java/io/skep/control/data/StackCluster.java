@@ -7,6 +7,7 @@ import io.skep.control.TestCluster;
 import io.skep.control.explain.DataFindings;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateServiceRequest;
@@ -140,7 +141,7 @@ final class StackCluster {
 
     /** Returns "SOURCE NODE STATE" for each use, with "in use" or "missing" where that holds. */
     List<String> uses() {
-        return DataRecords.all(cluster.state()).stream()
+        return RecordedMounts.records(cluster.state()).stream()
                 .flatMap(data -> data.getUsesList().stream()
                         .map(use -> data.getSource() + " " + use.getNodeName() + " " + use.getState()
                                 + (DataRecords.isActive(use) ? " in use" : "") + (use.getMissing() ? " missing" : "")))

@@ -57,7 +57,7 @@ final class PinnedVolumesTest {
 
     private static void noSlotHasTwoWriters(ClusterState state) {
         for (VolumeRecord volume : state.volumes().values()) {
-            assertThat(VolumeRecords.activeTasks(state, volume.getName()).stream()
+            assertThat(DataUsers.activeTasks(state, volume.getName()).stream()
                             .filter(task -> task.getNodeId().equals(volume.getNodeId())
                                     && Objects.requireNonNull(VolumeRecords.claim(task, volume.getName()))
                                             .getWriter())
@@ -484,7 +484,7 @@ final class PinnedVolumesTest {
                         .setHold(VolumeHold.newBuilder().setReason("it is being copied"))
                         .build()));
         settle();
-        assertThat(VolumeRecords.activeTasks(cluster.state(), "data")).isEmpty();
+        assertThat(DataUsers.activeTasks(cluster.state(), "data")).isEmpty();
         assertThat(pending(DB)).containsExactly("volume data is held: it is being copied");
         assertThat(cluster.rejection(release("data"))).contains("is held");
 

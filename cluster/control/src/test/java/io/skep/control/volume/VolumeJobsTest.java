@@ -70,7 +70,7 @@ final class VolumeJobsTest {
     void deployDatabase() {
         cluster.invariant = state -> state.volumes().values().stream()
                 .filter(volume -> volume.getJob().getPhase() == Phase.FINISHING)
-                .forEach(volume -> assertThat(VolumeRecords.activeTasks(state, volume.getName()))
+                .forEach(volume -> assertThat(DataUsers.activeTasks(state, volume.getName()))
                         .noneMatch(
                                 task -> task.getNodeId().equals(volume.getJob().getNodeId())));
         run(Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setPolicy(VolumeSettings.Policy.PINNED)));

@@ -17,6 +17,8 @@ import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.ConvertedBinds;
 import io.skep.control.model.Nodes;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.DataUsers;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -52,7 +54,7 @@ final class DataEndpoints {
     private UsedData list(String stack) {
         ClusterState state = clusterProvider.cluster().read();
         List<UsedData.Mount> mounts = new ArrayList<>();
-        for (DataRecord data : DataRecords.all(state)) {
+        for (DataRecord data : RecordedMounts.records(state)) {
             data.getUsesList().stream()
                     .filter(use -> stack.isEmpty() || use.getStack().equals(stack))
                     .forEach(use -> mounts.add(describe(state, data, use)));
@@ -145,7 +147,7 @@ final class DataEndpoints {
 
     /** Ends the periodic copies of an unused path, unless its node is down and they may be all that is left. */
     private void endCopies(ClusterState state, String path) throws InterruptedException {
-        Set<String> used = VolumeRecords.serviceNames(state).keySet();
+        Set<String> used = DataUsers.serviceNames(state).keySet();
         for (VolumeRecord volume : state.volumes().values()) {
             if (volume.getHostPath().equals(path)
                     && volume.hasPeriodicWish()

@@ -13,6 +13,7 @@ import io.skep.apitypes.volume.StackDataRoutes;
 import io.skep.common.HostIdentity;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.RecordedMounts;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.DataRecord;
@@ -114,7 +115,7 @@ public final class ProjectNodeEndpoint {
     }
 
     private List<String> writtenPaths(Node node) {
-        return DataRecords.all(visible.cluster().read()).stream()
+        return RecordedMounts.records(visible.cluster().read()).stream()
                 .filter(data -> DataRecords.isHostPath(data.getSource())
                         && data.getUsesList().stream()
                                 .anyMatch(use -> use.getNodeId().equals(node.getId()) && DataRecords.isLatestCopy(use)))

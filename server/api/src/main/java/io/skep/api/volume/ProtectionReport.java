@@ -18,6 +18,7 @@ import io.skep.control.protect.PathConversion;
 import io.skep.control.protect.ProtectionScope;
 import io.skep.control.protect.ProtectionTrial;
 import io.skep.control.scheduler.NodeFit;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.ProtectedMounts;
@@ -65,7 +66,7 @@ final class ProtectionReport {
         this.scope = ProtectionScope.of(state, stack);
         this.enabled = ProtectedMounts.isProtected(state, stack);
         this.volumes = enabled ? scope.volumes(state) : scope.volumesWithUnused(state);
-        this.users = VolumeRecords.serviceNames(state);
+        this.users = DataUsers.serviceNames(state);
         for (VolumeRecord volume : volumes) {
             if (method(volume) != Method.NONE && state.nodes().get(volume.getNodeId()) != null) {
                 Standbys.Choice choice = Standbys.preview(state, volume, NodeFit.RULES);

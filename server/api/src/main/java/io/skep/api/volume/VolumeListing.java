@@ -12,6 +12,7 @@ import io.skep.common.label.StackLabels;
 import io.skep.control.activity.RecordedActivities;
 import io.skep.control.model.Nodes;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
@@ -54,7 +55,7 @@ final class VolumeListing {
         this.state = state;
         this.activities = new ActivityJson(state);
         this.inventories = inventories;
-        this.services = VolumeRecords.serviceNames(state);
+        this.services = DataUsers.serviceNames(state);
         for (Service service : state.services().values()) {
             for (NamedMount mount : NamedMount.ofAllSlots(state, service)) {
                 add(

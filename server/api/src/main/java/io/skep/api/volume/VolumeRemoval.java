@@ -11,6 +11,7 @@ import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
 import io.skep.control.model.TaskStates;
 import io.skep.control.volume.DataRecords;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
@@ -70,7 +71,7 @@ final class VolumeRemoval {
         ClusterAccess cluster = clusterProvider.cluster();
         ClusterState state = cluster.read();
         if (query.node().isEmpty()) {
-            VolumeRecords.requireUnused(state, name);
+            DataUsers.requireUnused(state, name);
         }
         try (LeasedActivity lease = ActivityTurns.take(cluster, Activity.of(ActivityKind.REMOVAL, name), "")) {
             VolumeRemoval removal =
@@ -86,7 +87,7 @@ final class VolumeRemoval {
 
     /** Deletes all copies of a pinned volume, the only copy of another, or the copy of a safe update. */
     private void removeAll() throws InterruptedException {
-        VolumeRecords.requireUnused(state, name);
+        DataUsers.requireUnused(state, name);
         VolumeRecord volume = state.volumes().get(name);
         if (volume == null) {
             Node holder = onlyHolder();

@@ -12,6 +12,7 @@ import io.skep.apitypes.volume.StartedRename;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.control.activity.Activity;
 import io.skep.control.activity.ActivityKind;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeJobs;
 import io.skep.control.volume.VolumeRecords;
@@ -113,7 +114,7 @@ final class VolumeRenameEndpoints {
         }
         ClusterAccess cluster = clusterProvider.cluster();
         ClusterState state = cluster.read();
-        VolumeRecords.requireUnused(state, name);
+        DataUsers.requireUnused(state, name);
         Node node = ObjectLookup.find(state, Kind.NODE, copy.node());
         Inventory inventory = inventory(node, List.of());
         LocalVolume local = inventory.volumes().get(name);
@@ -216,7 +217,7 @@ final class VolumeRenameEndpoints {
         boolean kept = rename.getPhaseValue() >= VolumeRename.Phase.COMPLETED_VALUE
                 && node != null
                 && inventory(node, List.of(rename.getKeptName())).volumes().containsKey(rename.getKeptName());
-        Map<String, Set<String>> services = VolumeRecords.serviceNames(state);
+        Map<String, Set<String>> services = DataUsers.serviceNames(state);
         RenameDetails.Phase phase = switch (rename.getPhase()) {
             case STOPPING -> RenameDetails.Phase.STOPPING;
             case RENAMING -> RenameDetails.Phase.RENAMING;

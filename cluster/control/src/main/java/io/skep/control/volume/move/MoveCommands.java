@@ -8,10 +8,10 @@ import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
-import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeGroups;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -75,7 +75,7 @@ public final class MoveCommands {
         } else if (volume.getNodeId().equals(target.getId())) {
             throw refusal(prefix + ": it is already on node " + DisplayFormat.name(target));
         }
-        VolumeGroup group = new IdleUsers(state).group(new VolumeGroup.Finder(state), volume);
+        VolumeGroup group = new VolumeGroups(state).forMove(volume);
         if (!VolumeRecords.isMoving(volume)) {
             new Activities(state)
                     .requireNotRefused(Activity.ofStack(

@@ -1,10 +1,10 @@
 package io.skep.control.volume.move;
 
 import io.skep.control.volume.DataArchitecture;
-import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeGroups;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -28,10 +28,10 @@ public final class MoveTargets {
     private final MoveTargetCheck check;
     private final Map<String, List<String>> drawbacks = new HashMap<>();
 
-    public MoveTargets(ClusterState state, VolumeGroup group, IdleUsers idleUsers, MoveTargetCheck check) {
+    public MoveTargets(ClusterState state, VolumeGroup group, VolumeGroups groups, MoveTargetCheck check) {
         this.state = state;
         this.group = group;
-        this.idle = idleUsers.tasksOf(group);
+        this.idle = groups.idleTasks(group);
         this.check = check;
     }
 
@@ -46,8 +46,8 @@ public final class MoveTargets {
         Stream.ofNullable(DataArchitecture.warning(state, move.getSourceId(), move.getTargetId()))
                 .forEach(warnings::add);
         if (target != null && volumes.stream().anyMatch(VolumeRecords::isMoving)) {
-            VolumeGroup group = new VolumeGroup.Finder(state).of(volumes);
-            warnings.addAll(new MoveTargets(state, group, new IdleUsers(state), check).drawbacks(target));
+            VolumeGroups groups = new VolumeGroups(state);
+            warnings.addAll(new MoveTargets(state, groups.smallest(volumes), groups, check).drawbacks(target));
         }
         return warnings;
     }

@@ -7,6 +7,7 @@ import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeGroups;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;
@@ -45,7 +46,7 @@ public final class Switchover {
         Node target = Objects.requireNonNull(cluster.nodes().get(state.getTargetId()));
         boolean inSync = isInSync(cluster, state);
         if (state.getPhase() == Phase.WAITING) {
-            VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);
+            VolumeGroup group = new VolumeGroups(cluster).smallest(volumes);
             String rejection =
                     Nodes.isReady(cluster, target.getId()) ? rejection(cluster, group, target, check) : null;
             if (group.volumes().size() != volumes.size() || !hasWholeSets(volumes, state)) {

@@ -13,10 +13,10 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.control.volume.DataArchitecture;
-import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeGroups;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -124,16 +124,15 @@ public final class VolumeDrainer implements Loop {
             return;
         }
         state = transaction.state();
-        VolumeGroup.Finder groups = new VolumeGroup.Finder(state);
-        IdleUsers idle = new IdleUsers(state);
+        VolumeGroups groups = new VolumeGroups(state);
         Activities activities = new Activities(state);
         Set<String> done = new HashSet<>();
         for (String name : stranded) {
             VolumeRecord volume = state.volumes().get(name);
             if (volume != null && !done.contains(name)) {
                 // An earlier move of this plan may have taken some of the volumes.
-                VolumeGroup group = idle.group(groups, volume).in(transaction.state());
-                MoveTargets targets = new MoveTargets(transaction.state(), group, idle, check);
+                VolumeGroup group = groups.forMove(volume).in(transaction.state());
+                MoveTargets targets = new MoveTargets(transaction.state(), group, groups, check);
                 if (targets.hasUsers() && obstacle(transaction.state(), activities, group) == null) {
                     group.volumes().forEach(member -> done.add(member.getName()));
                     start(transaction, now, group, targets, incoming);
@@ -224,9 +223,9 @@ public final class VolumeDrainer implements Loop {
 
     /** Returns why a drain of its owner does not move a pinned volume. Reads all services. */
     public static String obstacle(ClusterState state, VolumeRecord volume, MoveTargetCheck check) {
-        IdleUsers idle = new IdleUsers(state);
-        VolumeGroup group = idle.group(new VolumeGroup.Finder(state), volume);
-        MoveTargets targets = new MoveTargets(state, group, idle, check);
+        VolumeGroups groups = new VolumeGroups(state);
+        VolumeGroup group = groups.forMove(volume);
+        MoveTargets targets = new MoveTargets(state, group, groups, check);
         String obstacle = obstacle(state, new Activities(state), group);
         if (obstacle != null) {
             return obstacle;

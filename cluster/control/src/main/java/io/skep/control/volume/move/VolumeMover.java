@@ -8,6 +8,7 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeGroups;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -194,7 +195,7 @@ public final class VolumeMover implements Loop {
         if (!Move.mayHold(cluster, state) || !Nodes.isReady(target)) {
             return;
         }
-        VolumeGroup group = new VolumeGroup.Finder(cluster).of(volumes);
+        VolumeGroup group = new VolumeGroups(cluster).smallest(volumes);
         String rejection = group.rejection(cluster, target, check);
         if (group.volumes().size() != volumes.size()) {
             move.end(Phase.FAILED, "a task got another pinned volume during the move; start the move again");

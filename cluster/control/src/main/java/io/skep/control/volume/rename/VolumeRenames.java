@@ -12,6 +12,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.RestoredVolumes;
@@ -73,7 +74,7 @@ public final class VolumeRenames {
         Node node = Lookups.require(state, Kind.NODE, request.getNodeId());
         new Activities(state).require(RecordedActivities.rename("", request).withId(""));
         if (request.hasSetAside()) {
-            VolumeRecords.requireUnused(state, request.getFrom());
+            DataUsers.requireUnused(state, request.getFrom());
         }
         String obstacle = obstacle(state, request, node);
         if (obstacle != null) {
@@ -267,7 +268,7 @@ public final class VolumeRenames {
         VolumeRecord to = record(transaction.state(), rename.getTo());
         boolean createdForIt =
                 to.getGeneration() == 1 && to.getNodeId().isEmpty() && !to.getAmbiguous() && !to.hasRestored();
-        if (createdForIt && !VolumeRecords.serviceNames(transaction.state()).containsKey(to.getName())) {
+        if (createdForIt && !DataUsers.serviceNames(transaction.state()).containsKey(to.getName())) {
             transaction.remove(Kind.VOLUME, to.getName());
         }
     }

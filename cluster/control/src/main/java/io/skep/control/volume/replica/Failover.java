@@ -9,11 +9,11 @@ import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Shutdowns;
 import io.skep.control.notification.NotificationOutbox;
 import io.skep.control.update.UpdateFailover;
-import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeGroups;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.replica.FailoverRules.Obstacle;
 import io.skep.store.ClusterState;
@@ -90,7 +90,7 @@ public final class Failover {
     }
 
     static VolumeGroup group(ClusterState state, VolumeRecord volume) {
-        return new IdleUsers(state).failoverGroup(new VolumeGroup.Finder(state), volume);
+        return new VolumeGroups(state).forFailover(volume);
     }
 
     /**
@@ -108,11 +108,10 @@ public final class Failover {
             return outlooks;
         }
         int observed = trial.events().size();
-        VolumeGroup.Finder finder = new VolumeGroup.Finder(state);
-        IdleUsers idle = new IdleUsers(state);
+        VolumeGroups groups = new VolumeGroups(state);
         for (VolumeRecord volume : volumes) {
             if (!outlooks.containsKey(volume.getName())) {
-                VolumeGroup group = idle.failoverGroup(finder, volume);
+                VolumeGroup group = groups.forFailover(volume);
                 Outlook outlook = outlook(state, group, now, check);
                 group.volumes().stream()
                         .filter(PeriodicCopies::usesStandby)

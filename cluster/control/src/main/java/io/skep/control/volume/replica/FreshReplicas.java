@@ -1,6 +1,7 @@
 package io.skep.control.volume.replica;
 
 import io.skep.control.model.IdSource;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.store.ClusterState;
@@ -29,7 +30,7 @@ public final class FreshReplicas {
                 ReplicaConversion.begin(state, unassigned, ids, now).toBuilder()
                         .setNodeId(volume.getNodeId())
                         .build());
-        for (Task task : VolumeRecords.activeTasks(state, volume.getName())) {
+        for (Task task : DataUsers.activeTasks(state, volume.getName())) {
             if (VolumeRecords.isCurrent(begun, task)) {
                 Task.Builder waiting = task.toBuilder();
                 waiting.getVolumeClaimsBuilderList().stream()

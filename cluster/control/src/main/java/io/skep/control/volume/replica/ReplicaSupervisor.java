@@ -7,12 +7,12 @@ import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.NamedMount;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeGroups;
 import io.skep.control.volume.VolumeLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
@@ -124,12 +124,11 @@ public final class ReplicaSupervisor implements Loop {
                 .forEach(volume -> PeriodicMembership.tidy(transaction, volume, time -> isDue(time, now)));
         records(transaction).forEach(volume -> followWish(transaction, now, volume));
         Set<String> done = new HashSet<>();
-        VolumeGroup.Finder groups = new VolumeGroup.Finder(transaction.state());
-        IdleUsers idle = new IdleUsers(transaction.state());
+        VolumeGroups groups = new VolumeGroups(transaction.state());
         for (VolumeRecord volume : records(transaction)) {
             if ((volume.getReplication().hasPair() || PeriodicCopies.isActive(volume))
                     && !done.contains(volume.getName())) {
-                VolumeGroup group = idle.failoverGroup(groups, volume);
+                VolumeGroup group = groups.forFailover(volume);
                 group.volumes().forEach(member -> done.add(member.getName()));
                 plan(transaction, now, group);
             }

@@ -1,12 +1,12 @@
 package io.skep.control.volume.replica;
 
 import io.skep.control.model.Nodes;
-import io.skep.control.volume.IdleUsers;
 import io.skep.control.volume.MoveTargetCheck;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
 import io.skep.control.volume.SyncSupport;
 import io.skep.control.volume.VolumeGroup;
+import io.skep.control.volume.VolumeGroups;
 import io.skep.control.volume.move.MoveTargets;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -35,9 +35,7 @@ public final class Standbys {
 
     /** Returns the standby that a volume has, or will get for the method that it wants. Reads all services. */
     public static Choice preview(ClusterState state, VolumeRecord volume, MoveTargetCheck check) {
-        VolumeGroup.Finder finder = new VolumeGroup.Finder(state);
-        IdleUsers idle = new IdleUsers(state);
-        VolumeGroup group = idle.failoverGroup(finder, volume);
+        VolumeGroup group = new VolumeGroups(state).forFailover(volume);
         PeriodicSet set = PeriodicSet.of(group);
         if (!volume.getReplication().getWanted() && !Replicas.isReplicated(volume)) {
             return new PeriodicStandby(state, group, set == null ? new PeriodicSet(List.of(volume)) : set, check)
@@ -82,7 +80,7 @@ public final class Standbys {
 
     /** Orders the candidates for a new standby, the best first. */
     static Comparator<Node> ranking(ClusterState state, VolumeGroup group, MoveTargetCheck check) {
-        MoveTargets targets = new MoveTargets(state, group, new IdleUsers(state), check);
+        MoveTargets targets = new MoveTargets(state, group, new VolumeGroups(state), check);
         List<VolumeRecord> peers = peers(state, group).toList();
         boolean synchronous =
                 peers.stream().anyMatch(volume -> volume.getReplication().getWanted());

@@ -3,6 +3,7 @@ package io.skep.control.volume.replica;
 import io.skep.control.activity.Holds;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.PeriodicCopies;
 import io.skep.control.volume.Replicas;
@@ -89,7 +90,7 @@ final class Takeovers {
         } else if (!PeriodicCopies.isInstalling(set.first())) {
             if (returned) {
                 giveUp(transaction, now, set, "");
-            } else if (takeover.getSourceUp() && Holds.haveStopped(state, set.names(), set.sourceId())) {
+            } else if (takeover.getSourceUp() && DataUsers.haveStopped(state, set.names(), set.sourceId())) {
                 enter(transaction, set, Phase.FENCED);
             } else if (takeover.getSourceUp() && !shared.getLeased() && Nodes.isLost(state, set.sourceId())) {
                 giveUp(transaction, now, set, "its node went down before its tasks had stopped");

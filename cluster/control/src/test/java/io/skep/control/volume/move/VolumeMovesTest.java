@@ -10,6 +10,7 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.ClusterStatus;
 import io.skep.control.explain.Explainer;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.Move;
 import io.skep.control.volume.VolumeRecords;
 import io.skep.control.volume.node.VolumeOperations;
@@ -73,7 +74,7 @@ final class VolumeMovesTest {
 
     private static void onlyTheOwnerRunsTasks(ClusterState state) {
         for (VolumeRecord volume : state.volumes().values()) {
-            assertThat(VolumeRecords.activeTasks(state, volume.getName()))
+            assertThat(DataUsers.activeTasks(state, volume.getName()))
                     .allMatch(task -> task.getNodeId().equals(volume.getNodeId()))
                     .matches(tasks -> tasks.isEmpty() || volume.getMove().getPhase() != Phase.FINAL_COPY);
         }

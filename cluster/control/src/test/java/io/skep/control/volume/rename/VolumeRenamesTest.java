@@ -6,7 +6,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.explain.DataFindings;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.volume.DataUsers;
 import io.skep.control.volume.node.VolumeOperations;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
@@ -50,7 +50,7 @@ final class VolumeRenamesTest {
     void deployDatabase() {
         cluster.invariant = state -> state.volumes().values().stream()
                 .filter(volume -> volume.getRename().getPhase() == Phase.RENAMING)
-                .forEach(volume -> assertThat(VolumeRecords.activeTasks(state, volume.getName()))
+                .forEach(volume -> assertThat(DataUsers.activeTasks(state, volume.getName()))
                         .isEmpty());
         run(Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setPolicy(VolumeSettings.Policy.PINNED)));
         Service.Builder service = ControlFixtures.service("db", 1);

@@ -1,11 +1,6 @@
 package io.skep.node;
 
-import io.skep.agent.ca.Enrolment;
-import io.skep.agent.ca.Enrolment.Result;
-import io.skep.agent.ca.EnrolmentException;
-import io.skep.agent.ca.LiveCredentials;
 import io.skep.agent.exec.TaskExecutor;
-import io.skep.agent.transport.KnownManagers;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.state.LocalBackups;
 import io.skep.certs.CredentialException;
@@ -18,12 +13,8 @@ import io.skep.common.SteadyClock;
 import io.skep.common.files.FileTreeSource;
 import io.skep.control.certificate.ServedCertificates;
 import io.skep.control.login.AppLogins;
-import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.Manager;
-import io.skep.manager.ManagerSettings.Start;
-import io.skep.node.SwarmAddresses.HostPort;
-import io.skep.node.SwarmDirectory.Setup;
 import io.skep.node.SwarmException.Kind;
 import io.skep.proxy.NodeProxy;
 import io.skep.registry.RemoteRegistry;
@@ -34,20 +25,11 @@ import io.skep.store.Consensus.Member;
 import io.skep.wire.Access;
 import io.skep.wire.Cluster;
 import io.skep.wire.FloatingAddressReport;
-import io.skep.wire.Peer;
 import io.skep.wire.StackClaims;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,14 +39,10 @@ import org.slf4j.LoggerFactory;
  * The swarm lifecycle of this node (inactive, joining, locked or active) and the commands that change it.
  *
  * <p>Commands are mutually exclusive. The state is read without a lock, so {@code docker info} responds while a command
- * runs. A join attempt has its own thread, because it continues after its caller stops waiting.
+ * runs. {@link ClusterFounder} and {@link JoinAttempt} do the work of entering a swarm.
  */
 public final class NodeRunner implements SwarmNode, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRunner.class);
-    private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(20);
-    private static final int DATA_PATH_PORT_DEFAULT = 4789;
-    private static final int DATA_PATH_PORT_MIN = 1024;
-    private static final int DATA_PATH_PORT_MAX = 49_151;
 
     private sealed interface Phase {
         /** Not part of a swarm; the error says why if that is not intended. */
@@ -77,42 +55,14 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         record Active(RunningNode node) implements Phase {}
     }
 
-    /** The keys of a cluster's first manager, and how it gets its state. */
-    private record FirstManager(
-            NodeCredentials credentials, @Nullable UnlockKey unlockKey, Starter starter) {
-        interface Factory {
-            FirstManager create() throws CredentialException;
-        }
-
-        interface Starter {
-            void start(RunningNode node) throws IOException, CredentialException;
-        }
-    }
-
-    /** A join attempt, which runs until it completes or the node is told to leave. */
-    private static final class JoinAttempt {
-        private final CompletableFuture<Void> done = new CompletableFuture<>();
-        private volatile @Nullable Thread thread;
-
-        /** Whether the caller has stopped waiting, so that a failure must be reported in the node's status. */
-        private volatile boolean abandoned;
-
-        void awaitEnd(long nanos) throws InterruptedException {
-            try {
-                done.get(nanos, TimeUnit.NANOSECONDS);
-            } catch (TimeoutException | ExecutionException e) {
-                LOG.trace("swarm: join has not completed", e);
-            }
-        }
-    }
-
     private final NodeSettings settings;
     private final SwarmDirectory directory;
     private final AccessRulesFile rules;
     private final @Nullable DockerRegistryRelay dockerRelay;
     private final ManagerFileTrees fileTrees;
     private final SettingChecks settingChecks = new SettingChecks();
-    private final SecureRandom random = new SecureRandom();
+    private final RunningNodeFactory nodes;
+    private final ClusterFounder founder;
     private final ReentrantLock commands = new ReentrantLock();
     private volatile Phase phase = new Phase.Inactive("");
 
@@ -120,6 +70,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         this.settings = settings;
         this.directory = new SwarmDirectory(settings.dataRoot());
         this.rules = new AccessRulesFile(settings.dataRoot().resolve("access"));
+        this.nodes = new RunningNodeFactory(this, settings, directory, rules);
+        this.founder = new ClusterFounder(settings, directory, nodes, this::activate, this::deleteState);
         this.fileTrees = new ManagerFileTrees(
                 new FileTreeStore(directory.fileTrees(), new SteadyClock(settings.clock())),
                 new FileTreePeers(() -> status().nodeId(), this::cluster));
@@ -173,41 +125,15 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
 
     private void resume(NodeCredentials credentials, @Nullable UnlockKey unlockKey)
             throws IOException, CredentialException {
-        Setup setup = directory
-                .setup()
-                .orElseThrow(() -> new IOException("skep-state.json is missing from the swarm directory; restore it,"
-                        + " or leave the swarm with --force and join again"));
-        KnownManagers known = new KnownManagers(random);
-        for (Peer peer : storedManagers()) {
-            known.observe(peer, KnownManagers.WEIGHT_GOOD);
-        }
-        for (String hint : settings.managerHints()) {
-            known.observe(Peer.newBuilder().setAddr(hint).build(), KnownManagers.WEIGHT_GOOD);
-        }
-        RunningNode node =
-                new RunningNode(this, settings, directory, rules, live(credentials, unlockKey), known, setup, true);
-        phase = new Phase.Active(node);
+        RunningNode node = nodes.resume(credentials, unlockKey);
+        activate(node);
         // From here on, API requests wait for a quorum instead of failing because this node is not a manager.
         node.role().resumeManager();
         node.run();
     }
 
-    /** The list is only a cache: a manager has the others in its log, and a worker searches for them by name. */
-    private List<Peer> storedManagers() {
-        try {
-            return directory.managers();
-        } catch (IOException e) {
-            LOG.warn("swarm: ignoring the stored manager addresses: {}", e.getMessage());
-            return List.of();
-        }
-    }
-
-    private LiveCredentials live(NodeCredentials credentials, @Nullable UnlockKey unlockKey) {
-        credentials.root().certificates().stream()
-                .map(root -> root.getNotBefore().toInstant())
-                .min(Comparator.naturalOrder())
-                .ifPresent(settings.clock()::notBefore);
-        return new LiveCredentials(directory.credentials(), credentials, unlockKey, settings.clock());
+    private void activate(RunningNode node) {
+        phase = new Phase.Active(node);
     }
 
     @Override
@@ -333,9 +259,9 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         commands.lock();
         try {
             return switch (phase) {
-                case Phase.Inactive outside -> initCluster(request);
+                case Phase.Inactive outside -> founder.init(request);
                 case Phase.Active inside
-                when request.forceNewCluster() && inside.node().isManager() -> forceNewCluster(inside.node(), request);
+                when request.forceNewCluster() && inside.node().isManager() -> founder.forceNewCluster(inside.node(), request);
                 case Phase.Locked locked when request.forceNewCluster() -> throw SwarmErrors.locked();
                 case Phase.Active inside -> throw SwarmErrors.alreadyInSwarm();
                 case Phase.Joining joining -> throw SwarmErrors.alreadyInSwarm();
@@ -344,19 +270,6 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         } finally {
             commands.unlock();
         }
-    }
-
-    private String initCluster(InitRequest request) {
-        InitRequest complete = withDataPathPort(request);
-        Setup setup = firstSetup(request.listenAddress(), request.advertiseAddress(), request.dataPathAddress());
-        return startFirstManager(setup, () -> {
-            ClusterBootstrap first =
-                    ClusterBootstrap.create(complete, settings.clock().instant(), random);
-            return new FirstManager(
-                    first.credentials(),
-                    first.unlockKey(),
-                    node -> node.role().startManager(new Start.Bootstrap(first.cluster())));
-        });
     }
 
     @Override
@@ -369,19 +282,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                         "this node is already part of a swarm; restore on another host, or first run \"skep swarm"
                                 + " leave --force\", which deletes this node's cluster state");
             }
-            Setup setup = firstSetup(request.listenAddress(), request.advertiseAddress(), request.dataPathAddress());
-            if (request.dryRun()) {
-                return "";
-            }
-            return startFirstManager(setup, () -> {
-                settings.clock().notBefore(request.notBefore());
-                Instant now = settings.clock().instant();
-                ClusterTakeover first = ClusterTakeover.create(request.state().apply(now), now, random);
-                return new FirstManager(
-                        first.credentials(),
-                        first.unlockKey(),
-                        node -> node.role().startManagerWith(first.state()));
-            });
+            return founder.restore(request);
         } finally {
             commands.unlock();
         }
@@ -403,291 +304,32 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
         return phase instanceof Phase.Active(RunningNode node) ? node.backups().listLocal() : List.of();
     }
 
-    private Setup firstSetup(String listenAddress, String advertiseAddress, String dataPathAddress) {
-        SwarmAddresses addresses = SwarmAddresses.ofHost();
-        HostPort listen = addresses.listen(listenAddress);
-        HostPort advertise = addresses.advertise(advertiseAddress, settings.defaultAdvertiseAddress(), listen);
-        String dataPath = addresses
-                .dataPath(dataPathAddress)
-                .map(InetAddress::getHostAddress)
-                .orElse("");
-        return new Setup(
-                listen.toString(), advertise.toString(), SwarmAddresses.isLocal(advertise.host()), dataPath, false);
-    }
-
-    /** Starts the first manager of a new or restored cluster. If that fails, the node is in no swarm. */
-    private String startFirstManager(Setup setup, FirstManager.Factory factory) {
-        RunningNode node = null;
-        boolean done = false;
-        try {
-            directory.delete();
-            settings.clock().reset();
-            FirstManager first = factory.create();
-            directory.credentials().save(first.credentials(), first.unlockKey());
-            directory.saveSetup(setup);
-            KnownManagers known = new KnownManagers(random);
-            known.observe(
-                    Peer.newBuilder()
-                            .setNodeId(first.credentials().identity().nodeId())
-                            .setAddr(setup.advertiseAddress())
-                            .build(),
-                    KnownManagers.WEIGHT_GOOD);
-            node = new RunningNode(
-                    this,
-                    settings,
-                    directory,
-                    rules,
-                    live(first.credentials(), first.unlockKey()),
-                    known,
-                    setup,
-                    false);
-            first.starter().start(node);
-            if (!node.role().awaitManagerReady(COMMAND_TIMEOUT)) {
-                throw new SwarmException(
-                        Kind.INTERNAL, "the first manager did not become ready within 20 s; see the daemon log");
-            }
-            node.run();
-            phase = new Phase.Active(node);
-            done = true;
-            awaitRegistered(node);
-            return node.nodeId();
-        } catch (CommandException e) {
-            throw SwarmErrors.of(e);
-        } catch (CredentialException e) {
-            throw new SwarmException(Kind.INVALID, String.valueOf(e.getMessage()));
-        } catch (IOException e) {
-            throw managerFailed(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new SwarmException(Kind.INTERNAL, "the daemon is shutting down");
-        } finally {
-            if (!done) {
-                if (node != null) {
-                    node.close();
-                }
-                deleteState();
-            }
-        }
-    }
-
-    private static SwarmException managerFailed(IOException e) {
-        return new SwarmException(Kind.INTERNAL, "manager stopped: " + e.getMessage());
-    }
-
-    private static InitRequest withDataPathPort(InitRequest request) {
-        int port = request.dataPathPort() == 0 ? DATA_PATH_PORT_DEFAULT : request.dataPathPort();
-        if (port < DATA_PATH_PORT_MIN || port > DATA_PATH_PORT_MAX) {
-            throw new SwarmException(Kind.INVALID, "Datapath port number is not in valid range (1024-49151) : " + port);
-        }
-        return new InitRequest(
-                request.listenAddress(),
-                request.advertiseAddress(),
-                request.dataPathAddress(),
-                port,
-                request.forceNewCluster(),
-                request.spec(),
-                request.autoLockManagers(),
-                request.availability(),
-                request.defaultAddressPools(),
-                request.subnetSize());
-    }
-
-    /** Makes this manager the only one of its cluster, with all the state that it has. */
-    private String forceNewCluster(RunningNode before, InitRequest request) {
-        try {
-            Setup setup = directory.setup().orElseThrow(() -> new IOException("skep-state.json is missing"));
-            SwarmAddresses addresses = SwarmAddresses.ofHost();
-            HostPort listen = addresses.listen(
-                    request.listenAddress().isEmpty() ? setup.listenAddress() : request.listenAddress());
-            HostPort advertise = addresses.advertise(
-                    request.advertiseAddress().isEmpty() ? setup.advertiseAddress() : request.advertiseAddress(),
-                    "",
-                    listen);
-            UnlockKey unlockKey = before.unlockKey();
-            before.close();
-            NodeCredentials credentials = switch (directory.credentials().load(unlockKey)) {
-                case Stored.Ready ready -> ready.credentials();
-                case Stored.Absent nothing -> throw new IOException("the node certificate is missing");
-                case Stored.Locked locked -> throw new IOException("the node key is locked");
-            };
-            Setup next = new Setup(
-                    listen.toString(),
-                    advertise.toString(),
-                    SwarmAddresses.isLocal(advertise.host()),
-                    setup.dataPathAddress(),
-                    true);
-            directory.saveSetup(next);
-            KnownManagers known = new KnownManagers(random);
-            known.observe(
-                    Peer.newBuilder()
-                            .setNodeId(credentials.identity().nodeId())
-                            .setAddr(advertise.toString())
-                            .build(),
-                    KnownManagers.WEIGHT_GOOD);
-            RunningNode node =
-                    new RunningNode(this, settings, directory, rules, live(credentials, unlockKey), known, next, false);
-            phase = new Phase.Active(node);
-            try {
-                node.role().startManager(new Start.ForceNewCluster());
-                if (!node.role().awaitManagerReady(COMMAND_TIMEOUT)) {
-                    throw new SwarmException(
-                            Kind.INTERNAL, "the manager did not become ready within 20 s; see the daemon log");
-                }
-            } finally {
-                node.run();
-            }
-            awaitRegistered(node);
-            return node.nodeId();
-        } catch (CommandException e) {
-            throw SwarmErrors.of(e);
-        } catch (CredentialException e) {
-            throw new SwarmException(Kind.INTERNAL, String.valueOf(e.getMessage()));
-        } catch (IOException e) {
-            throw managerFailed(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new SwarmException(Kind.INTERNAL, "the daemon is shutting down");
-        }
-    }
-
-    private static boolean awaitRegistered(RunningNode node) throws InterruptedException {
-        try {
-            node.registered().get(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            return true;
-        } catch (TimeoutException | ExecutionException e) {
-            LOG.warn("swarm: not registered with a manager after 20 s; still trying node.id={}", node.nodeId());
-            return false;
-        }
-    }
-
     @Override
     public void join(JoinRequest request) {
-        JoinAttempt attempt = new JoinAttempt();
+        JoinAttempt attempt;
         commands.lock();
         try {
             if (!(phase instanceof Phase.Inactive)) {
                 throw SwarmErrors.alreadyInSwarm();
             }
-            if (request.remoteAddresses().isEmpty()) {
-                throw new SwarmException(Kind.INVALID, "at least 1 RemoteAddr is required to join");
-            }
-            SwarmAddresses addresses = SwarmAddresses.ofHost();
-            HostPort listen = addresses.listen(request.listenAddress().isEmpty() ? "0.0.0.0" : request.listenAddress());
-            // With no advertise address and a wildcard listener, use the source address towards the manager.
-            Optional<HostPort> advertise = request.advertiseAddress().isEmpty()
-                            && settings.defaultAdvertiseAddress().isEmpty()
-                            && listen.host().isAnyLocalAddress()
-                    ? Optional.empty()
-                    : Optional.of(addresses.advertise(
-                            request.advertiseAddress(), settings.defaultAdvertiseAddress(), listen));
-            String dataPath = addresses
-                    .dataPath(request.dataPathAddress())
-                    .map(InetAddress::getHostAddress)
-                    .orElse("");
+            attempt = new JoinAttempt(settings, directory, nodes, request, this::activate, this::joinFailed);
             directory.delete();
             settings.clock().reset();
             phase = new Phase.Joining(attempt);
-            attempt.thread = Thread.ofVirtual()
-                    .name("node-join")
-                    .start(() -> run(attempt, request, listen, advertise, dataPath));
+            attempt.start();
         } catch (IOException e) {
             throw new SwarmException(Kind.INTERNAL, "failed to remove the previous swarm state: " + e.getMessage());
         } finally {
             commands.unlock();
         }
-        try {
-            attempt.done.get(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
-            attempt.abandoned = true;
-            throw SwarmErrors.joinTimeout();
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof SwarmException refusal) {
-                throw refusal;
-            }
-            throw new IllegalStateException("a join attempt failed unexpectedly", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new SwarmException(Kind.INTERNAL, "the daemon is shutting down");
-        }
+        attempt.awaitResult();
     }
 
-    private void run(
-            JoinAttempt attempt, JoinRequest request, HostPort listen, Optional<HostPort> advertise, String dataPath) {
-        RunningNode node = null;
-        try {
-            String remote = request.remoteAddresses().getFirst();
-            Enrolment enrolment = new Enrolment(settings.version(), settings.clock(), random);
-            Result enrolled = enrolment.enrol(remote, request.joinToken(), request.availability());
-            HostPort advertised = advertise.orElseGet(
-                    () -> new HostPort(SwarmAddresses.sourceAddressFor(Enrolment.parseAddress(remote)), listen.port()));
-            node = completeJoin(enrolment, enrolled, remote, listen, advertised, dataPath);
-            phase = new Phase.Active(node);
-            awaitRegistered(node);
-            attempt.done.complete(null);
-        } catch (EnrolmentException e) {
-            fail(attempt, node, SwarmErrors.of(e));
-        } catch (CommandException e) {
-            fail(attempt, node, SwarmErrors.of(e));
-        } catch (SwarmException e) {
-            fail(attempt, node, e);
-        } catch (CredentialException | IOException e) {
-            fail(attempt, node, new SwarmException(Kind.INTERNAL, String.valueOf(e.getMessage())));
-        } catch (InterruptedException e) {
-            fail(
-                    attempt,
-                    node,
-                    new SwarmException(Kind.UNAVAILABLE, "the join was cancelled by a request to leave the swarm"));
-        }
-    }
-
-    private RunningNode completeJoin(
-            Enrolment enrolment, Result enrolled, String remote, HostPort listen, HostPort advertise, String dataPath)
-            throws IOException, CredentialException, InterruptedException {
-        NodeCredentials credentials = enrolled.credentials().withKeyEncryptionVersion(enrolled.unlockKeyVersion());
-        if (credentials.identity().isManager() && !enrolment.acceptsManagers(remote, credentials)) {
-            throw new SwarmException(
-                    Kind.INVALID,
-                    SwarmErrors.managedByDocker(credentials.identity().nodeId()));
-        }
-        directory.credentials().save(credentials, enrolled.unlockKey());
-        Setup setup = new Setup(
-                listen.toString(), advertise.toString(), SwarmAddresses.isLocal(advertise.host()), dataPath, false);
-        directory.saveSetup(setup);
-        KnownManagers known = new KnownManagers(random);
-        known.observe(Peer.newBuilder().setAddr(SwarmAddresses.withPort(remote)).build(), KnownManagers.WEIGHT_GOOD);
-        directory.saveManagers(known.all());
-        RunningNode node = new RunningNode(
-                this, settings, directory, rules, live(credentials, enrolled.unlockKey()), known, setup, false);
-        if (!node.isManager()) {
-            node.run();
-            return node;
-        }
-        boolean done = false;
-        try {
-            node.role().startManager(new Start.Join(List.of(SwarmAddresses.withPort(remote))));
-            while (!node.role().awaitManagerReady(COMMAND_TIMEOUT)) {
-                LOG.info("swarm: still waiting to join the Raft cluster node.id={}", node.nodeId());
-            }
-            node.run();
-            done = true;
-            return node;
-        } finally {
-            if (!done) {
-                node.close();
-            }
-        }
-    }
-
-    private void fail(JoinAttempt attempt, @Nullable RunningNode node, SwarmException refusal) {
-        LOG.warn("swarm: failed to join: {}", refusal.getMessage());
-        if (node != null) {
-            node.close();
-        }
+    private void joinFailed(JoinAttempt attempt, String error) {
         deleteState();
         if (phase instanceof Phase.Joining joining && joining.attempt() == attempt) {
-            phase = new Phase.Inactive(attempt.abandoned ? String.valueOf(refusal.getMessage()) : "");
+            phase = new Phase.Inactive(error);
         }
-        attempt.done.completeExceptionally(refusal);
     }
 
     private void deleteState() {
@@ -734,16 +376,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
     }
 
     private void stop(JoinAttempt attempt) {
-        Thread thread = attempt.thread;
-        if (thread == null) {
-            return;
-        }
-        thread.interrupt();
-        try {
-            thread.join(COMMAND_TIMEOUT);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        attempt.stop();
         if (phase instanceof Phase.Active inside) {
             inside.node().close();
         }
@@ -807,7 +440,7 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
                     throw new SwarmException(Kind.INTERNAL, "the node certificate is missing");
             }
             if (phase instanceof Phase.Active inside) {
-                awaitRegistered(inside.node());
+                inside.node().awaitRegistered();
             }
         } catch (CredentialException e) {
             throw SwarmErrors.wrongUnlockKey();

@@ -50,6 +50,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,6 +67,9 @@ import org.slf4j.LoggerFactory;
  */
 final class RunningNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RunningNode.class);
+
+    /** How long a command such as init or join waits for each step of the node. */
+    static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration CHECK_PERIOD = Duration.ofSeconds(2);
 
     private final SwarmNode self;
@@ -233,6 +239,15 @@ final class RunningNode implements AutoCloseable {
     /** Completed once a manager accepted this node's agent. */
     CompletableFuture<Void> registered() {
         return registered;
+    }
+
+    /** Waits for {@link #registered} as long as a command may. The agent keeps trying afterwards. */
+    void awaitRegistered() throws InterruptedException {
+        try {
+            registered().get(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException | ExecutionException e) {
+            LOG.warn("swarm: not registered with a manager after 20 s; still trying node.id={}", nodeId());
+        }
     }
 
     String nodeId() {

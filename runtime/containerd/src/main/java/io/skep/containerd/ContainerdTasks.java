@@ -260,4 +260,9 @@ public final class ContainerdTasks {
                 description == null ? "containerd: " + e.getStatus().getCode() : description,
                 e);
     }
+
+    /** Returns whether a container's init process has exited, which its record may not show yet. */
+    public boolean hasExited(String containerId) {
+        return get(containerId, "").filter(process -> process.getStatus() != io.skep.containerd.tasktypes.Status.STOPPED).isEmpty();
+    }
 }

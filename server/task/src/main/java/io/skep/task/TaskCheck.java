@@ -117,7 +117,7 @@ final class TaskCheck {
 
     private SandboxObservation observeNetwork(Task task) {
         try {
-            return container.observeNetwork(!udpPorts.isEmpty(), this::hasOwnSetup);
+            return container.connections().observe(!udpPorts.isEmpty(), this::hasOwnSetup);
         } catch (IOException e) {
             LOG.debug("failed to observe the network of task: task.id={}: {}", task.getId(), e.getMessage());
             return SandboxObservation.UNKNOWN;

@@ -327,10 +327,10 @@ final class TaskNetworks {
         lock.lock();
         try {
             if (container.record().containsEndpoints(network)) {
-                container.disconnect(network);
+                container.connections().disconnect(network);
             }
             ensure(task);
-            container.connect(network, settings);
+            container.connections().connect(network, settings);
         } finally {
             lock.unlock();
         }

@@ -2,26 +2,20 @@ package io.skep.engine.container;
 
 import com.google.protobuf.Any;
 import io.grpc.StatusRuntimeException;
-import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.Times;
 import io.skep.common.Timings.Operation;
-import io.skep.common.label.SkepLabel;
 import io.skep.containerd.ContainerdTasks;
 import io.skep.containerd.ContainerdTasks.Exit;
 import io.skep.containerd.tasktypes.Process;
 import io.skep.containerd.tasktypes.Status;
-import io.skep.engine.file.ConfinedRoot;
-import io.skep.engine.file.MountedRoot;
 import io.skep.engine.gate.StartGate;
 import io.skep.engine.gate.StartRefusal;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
-import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStats;
 import io.skep.engine.record.ContainerStatus;
-import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.ExecConfig;
 import io.skep.engine.record.HealthRecord;
 import io.skep.engine.record.HostConfig;
@@ -33,24 +27,17 @@ import io.skep.engine.runtime.HostConfigValidator;
 import io.skep.engine.runtime.SecurityOptions;
 import io.skep.image.CommitSource;
 import io.skep.image.ImageSource;
-import io.skep.linux.LinuxException;
 import io.skep.network.Networking;
-import io.skep.network.SandboxObservation;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +53,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each start creates a {@link ContainerRun}, prepared by {@link RunLauncher}. A virtual thread waits for its exit,
  * releases networks and mounts, records the exit status, and has {@link RestartManager} schedule the next run if the
- * restart policy requires it. Only this class changes the record.
+ * restart policy requires it. The record is in a {@link LockedRecord}, which {@link ContainerFreezer} and {@link ContainerConnections} change too.
  *
  * <p>Thread-safe. Mutating methods hold {@link #lock}, also during containerd calls, so changes to one container are
  * serialized. Waiting for an exit does not hold the lock.
@@ -75,7 +62,7 @@ public final class Container implements CommitSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(Container.class);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
     private final ContainerContext context;
     private final StartGate gate;
@@ -88,16 +75,11 @@ public final class Container implements CommitSource {
     private final AttachedClients clients;
     private final PendingCleanups pendingCleanups = new PendingCleanups();
     private final TaskLink taskLink = new TaskLink();
-    private final ReentrantLock lock = new ReentrantLock();
+    private final LockedRecord stored;
+    private final Lock lock;
+    private final ContainerFreezer freezer;
+    private final ContainerConnections connections;
 
-    /**
-     * Shared by starting exec processes, and exclusive for a pause; taken before {@link #lock}. A runtime that is
-     * frozen in the middle of an exec blocks the shim, which then cannot unpause the container either.
-     */
-    private final ReentrantReadWriteLock freezeLock = new ReentrantReadWriteLock();
-
-    private volatile CountDownLatch briefPause = new CountDownLatch(0);
-    private volatile ContainerRecord record;
     private volatile @Nullable ContainerRun run;
     private @Nullable HealthMonitor health;
 
@@ -119,24 +101,31 @@ public final class Container implements CommitSource {
         this.gate = gate;
         this.tasks =
                 new ContainerdTasks(context.containerd(), context.runtimes().callTimeout());
-        this.record = record;
+        this.stored = new LockedRecord(context, record, this::onRecordSaved);
+        this.lock = stored.lock();
+        this.freezer = new ContainerFreezer(stored, tasks);
+        this.connections = new ContainerConnections(context, stored);
         this.log = log;
         this.onRemoved = onRemoved;
         this.storage = new ContainerStorage(record.getId(), context.containerd(), context.layers());
-        this.launcher = new RunLauncher(context, tasks, isBuildStep());
+        this.launcher = new RunLauncher(context, tasks, stored.isBuildStep());
         this.restarts =
                 new RestartManager(context.timer(), () -> context.executor().execute(this::restartByPolicy));
         this.clients = new AttachedClients(record.getConfig().getStdinOnce(), () -> emitEvent("detach", Map.of()));
     }
 
+    private void onRecordSaved() {
+        freezer.onRecordSaved();
+    }
+
     public String id() {
-        return record.getId();
+        return stored.id();
     }
 
     /** Returns the container's current record. */
     @Override
     public ContainerRecord record() {
-        return record;
+        return stored.get();
     }
 
     public ContainerLog log() {
@@ -157,16 +146,25 @@ public final class Container implements CommitSource {
         return taskLink;
     }
 
-    private ContainerStatus status() {
-        return record.getState().getStatus();
+    public ContainerConnections connections() {
+        return connections;
+    }
+
+    ContainerFreezer freezer() {
+        return freezer;
     }
 
     boolean isRunning() {
-        return status() == ContainerStatus.RUNNING || status() == ContainerStatus.PAUSED;
+        return stored.isRunning();
     }
 
-    private boolean isRunningOrRestarting() {
-        return isRunning() || status() == ContainerStatus.RESTARTING;
+    public boolean isBuildStep() {
+        return stored.isBuildStep();
+    }
+
+    @Override
+    public void emitEvent(String action, Map<String, String> extraAttributes) {
+        stored.emitEvent(action, extraAttributes);
     }
 
     // ---- creation and removal
@@ -175,9 +173,9 @@ public final class Container implements CommitSource {
     void create(ImageSource.Image image) throws IOException {
         long startNanos = System.nanoTime();
         try {
-            storage.createContainer(record, context.runtimes());
-            context.mounts().populate(record, storage.createLayer(image.chainId(), isBuildStep()));
-            context.records().save(record);
+            storage.createContainer(record(), context.runtimes());
+            context.mounts().populate(record(), storage.createLayer(image.chainId(), isBuildStep()));
+            context.records().save(record());
         } catch (StatusRuntimeException e) {
             storage.delete();
             throw EngineException.internal(
@@ -200,20 +198,20 @@ public final class Container implements CommitSource {
         long startNanos = System.nanoTime();
         lock.lock();
         try {
-            if (status() == ContainerStatus.REMOVING) {
+            if (stored.status() == ContainerStatus.REMOVING) {
                 throw EngineException.conflict("removal of container " + id() + " is already in progress");
             }
-            if (isRunningOrRestarting() && !force) {
-                throw EngineException.conflict("cannot remove container \"/" + record.getName()
-                        + "\": container is " + statusName(status())
-                        + (status() == ContainerStatus.PAUSED
+            if (stored.isRunningOrRestarting() && !force) {
+                throw EngineException.conflict("cannot remove container \"/" + record().getName()
+                        + "\": container is " + statusName(stored.status())
+                        + (stored.status() == ContainerStatus.PAUSED
                                 ? " and must be unpaused first"
                                 : ": stop the container before removing or force remove"));
             }
         } finally {
             lock.unlock();
         }
-        if (isRunningOrRestarting()) {
+        if (stored.isRunningOrRestarting()) {
             stop(SignalNames.KILL, Duration.ZERO);
         }
         boolean deleted;
@@ -229,26 +227,26 @@ public final class Container implements CommitSource {
         onRemoved.accept(this);
         context.timings().finished(Operation.CONTAINER_ACTION, "delete", startNanos);
         emitEvent("destroy", Map.of());
-        removed.complete(record.getState().getExitCode());
+        removed.complete(record().getState().getExitCode());
     }
 
     /** Deletes the stopped container's resources. Returns false if another removal has started. */
     private boolean delete(boolean volumes) {
         lock.lock();
         try {
-            if (status() == ContainerStatus.REMOVING) {
+            if (stored.status() == ContainerStatus.REMOVING) {
                 return false;
             }
             if (isRunning()) {
-                throw EngineException.conflict("cannot remove container \"/" + record.getName()
+                throw EngineException.conflict("cannot remove container \"/" + record().getName()
                         + "\": container was restarted during removal");
             }
             restarts.cancel();
             try {
-                updateState(state -> state.setStatus(ContainerStatus.REMOVING).setSupposedToRun(false));
+                stored.updateState(state -> state.setStatus(ContainerStatus.REMOVING).setSupposedToRun(false));
                 pendingCleanups.retry();
-                leaveNetworks();
-                context.mounts().release(record, volumes);
+                connections.leaveAll();
+                context.mounts().release(record(), volumes);
                 // Delete the log first: it may have filled the disk, and containerd needs free space.
                 log.close();
                 context.taskLogs().archive(id());
@@ -256,7 +254,7 @@ public final class Container implements CommitSource {
                 storage.delete();
                 context.records().delete(id());
             } catch (IOException | RuntimeException e) {
-                updateState(state -> state.setStatus(ContainerStatus.DEAD).setError(String.valueOf(e.getMessage())));
+                stored.updateState(state -> state.setStatus(ContainerStatus.DEAD).setError(String.valueOf(e.getMessage())));
                 throw EngineException.internal(
                         "failed to remove container " + id() + ": " + e.getMessage() + "; retry the removal", e);
             }
@@ -271,7 +269,7 @@ public final class Container implements CommitSource {
     /** Starts the container at a user's request. With AutoRemove, it is removed if the start fails. */
     public void start() {
         boolean stopped =
-                status() == ContainerStatus.EXITED && record.getState().getStopRequested();
+                stored.status() == ContainerStatus.EXITED && record().getState().getStopRequested();
         if (!stopped || !taskLink.startAgain(!firstExit.isDone())) {
             start(false);
         }
@@ -286,7 +284,7 @@ public final class Container implements CommitSource {
         EngineException failure = null;
         lock.lock();
         try {
-            switch (status()) {
+            switch (stored.status()) {
                 case RUNNING -> throw EngineException.notModified("container " + id() + " is already running");
                 case PAUSED -> throw EngineException.conflict("cannot start a paused container, try unpause instead");
                 case REMOVING, DEAD ->
@@ -294,16 +292,16 @@ public final class Container implements CommitSource {
                 default -> {
                     rejectIfShuttingDown();
                     if (!forTask) {
-                        EndedTasks.rejectStart(record);
+                        EndedTasks.rejectStart(record());
                     }
                     restarts.cancel();
                     restarts.resetDelay();
-                    record = record.toBuilder()
-                            .setState(record.getState().toBuilder()
+                    stored.setUnsaved(record().toBuilder()
+                            .setState(record().getState().toBuilder()
                                     .setStoppedByUser(false)
                                     .setRestartCount(0))
-                            .build();
-                    boolean restarting = status() == ContainerStatus.RESTARTING;
+                            .build());
+                    boolean restarting = stored.status() == ContainerStatus.RESTARTING;
                     try {
                         // Its first step persists the record.
                         launch();
@@ -319,7 +317,7 @@ public final class Container implements CommitSource {
             lock.unlock();
         }
         if (failure != null) {
-            if (record.getHostConfig().getAutoRemove()) {
+            if (record().getHostConfig().getAutoRemove()) {
                 context.executor().execute(this::autoRemove);
             }
             throw failure;
@@ -330,12 +328,12 @@ public final class Container implements CommitSource {
         try {
             remove(false, true);
         } catch (InterruptedException e) {
-            LOG.debug("container {}: automatic removal deferred to the next engine start", record.getName());
+            LOG.debug("container {}: automatic removal deferred to the next engine start", record().getName());
         } catch (EngineException e) {
             if (e.kind() == EngineException.Kind.CONFLICT) {
-                LOG.debug("container {}: automatic removal skipped: {}", record.getName(), e.text());
+                LOG.debug("container {}: automatic removal skipped: {}", record().getName(), e.text());
             } else {
-                LOG.warn("container {}: failed to remove automatically after exit: {}", record.getName(), e.text());
+                LOG.warn("container {}: failed to remove automatically after exit: {}", record().getName(), e.text());
             }
         }
     }
@@ -343,33 +341,33 @@ public final class Container implements CommitSource {
     /** Starts a run. Called under the lock. A failure releases everything and records the error. */
     private void launch() {
         long startNanos = System.nanoTime();
-        ContainerStatus statusOnFailure = status() == ContainerStatus.RESTARTING ? ContainerStatus.EXITED : status();
-        updateState(state -> state.setSupposedToRun(true).clearStoppedAtShutdown());
+        ContainerStatus statusOnFailure = stored.status() == ContainerStatus.RESTARTING ? ContainerStatus.EXITED : stored.status();
+        stored.updateState(state -> state.setSupposedToRun(true).clearStoppedAtShutdown());
         ContainerRun newRun = null;
         pendingCleanups.retry();
         pendingCleanups.clear();
-        try (var _ = gate.admit(record)) {
+        try (var _ = gate.admit(record())) {
             long attachNanos = System.nanoTime();
-            Networking.AttachResult network = context.networking().attach(record);
+            Networking.AttachResult network = context.networking().attach(record());
             context.timings().finished(Operation.NETWORK_ACTION, "allocate", attachNanos);
             restarts.onNetworksJoined();
-            record = record.toBuilder()
+            stored.setUnsaved(record().toBuilder()
                     .clearEndpoints()
                     .putAllEndpoints(network.endpoints())
                     .putAllPorts(network.ports())
                     .setSandboxKey(network.namespace())
                     .clearLinkEnvironment()
                     .addAllLinkEnvironment(network.environment())
-                    .build();
-            RunLauncher.Prepared prepared = launcher.prepare(record, network);
-            newRun = ContainerRun.create(context, tasks, record, log);
+                    .build());
+            RunLauncher.Prepared prepared = launcher.prepare(record(), network);
+            newRun = ContainerRun.create(context, tasks, record(), log);
             clients.joinAll(newRun);
-            log.containerStarted(record);
-            int pid = launcher.start(record, prepared, newRun);
+            log.containerStarted(record());
+            int pid = launcher.start(record(), prepared, newRun);
             Instant now = context.clock().instant();
             health = HealthMonitor.of(context, this);
             // In one change, so that nobody takes the health of the previous run for this one's.
-            updateState(
+            stored.updateState(
                     state -> (health == null ? state : state.setHealth(HealthMonitor.initialHealth(state.getHealth())))
                             .setStatus(ContainerStatus.RUNNING)
                             .setPid(pid)
@@ -390,10 +388,10 @@ public final class Container implements CommitSource {
             if (newRun != null) {
                 newRun.close();
             }
-            launcher.cleanUpFailedStart(record);
-            leaveNetworks();
+            launcher.cleanUpFailedStart(record());
+            connections.leaveAll();
             log.containerStopped();
-            updateState(state -> state.setStatus(statusOnFailure)
+            stored.updateState(state -> state.setStatus(statusOnFailure)
                     .setSupposedToRun(false)
                     .setPid(0)
                     .setExitCode(code)
@@ -418,9 +416,9 @@ public final class Container implements CommitSource {
                     autoRemove();
                 }
             } catch (InterruptedException e) {
-                LOG.debug("container {}: exit handling deferred to the next engine start", record.getName());
+                LOG.debug("container {}: exit handling deferred to the next engine start", record().getName());
             } catch (RuntimeException e) {
-                LOG.error("container {}: failed to handle exit", record.getName(), e);
+                LOG.error("container {}: failed to handle exit", record().getName(), e);
             }
         });
     }
@@ -437,11 +435,11 @@ public final class Container implements CommitSource {
                 return false;
             }
             // Read before the runtime deletes the cgroup.
-            outOfMemory = ContainerStatsCollector.wasOomKilled(launcher.cgroupPath(record));
+            outOfMemory = ContainerStatsCollector.wasOomKilled(launcher.cgroupPath(record()));
             Instant finishedAt =
                     exit.at().equals(Instant.EPOCH) ? context.clock().instant() : exit.at();
             // Persisted before the task is deleted, so that the exit status survives a crash in between.
-            updateState(state -> state.setExitCode(exit.code())
+            stored.updateState(state -> state.setExitCode(exit.code())
                     .setOomKilled(outOfMemory)
                     .setFinishedAt(Times.of(finishedAt))
                     .setEndKnown(true));
@@ -455,13 +453,13 @@ public final class Container implements CommitSource {
                 health.stop();
                 health = null;
             }
-            Duration uptime = Duration.between(Times.of(record.getState().getStartedAt()), finishedAt);
+            Duration uptime = Duration.between(Times.of(record().getState().getStartedAt()), finishedAt);
             // The next engine applies the restart policy to such a container, or removes it.
-            boolean atShutdown = record.getState().getStoppedAtShutdown();
-            boolean byPolicy = !atShutdown && RestartManager.shouldRestart(record, exit.code());
+            boolean atShutdown = record().getState().getStoppedAtShutdown();
+            boolean byPolicy = !atShutdown && RestartManager.shouldRestart(record(), exit.code());
             restarting = byPolicy || restartedByUser;
-            remove = !restarting && !atShutdown && record.getHostConfig().getAutoRemove();
-            updateState(state -> state.setStatus(restarting ? ContainerStatus.RESTARTING : ContainerStatus.EXITED)
+            remove = !restarting && !atShutdown && record().getHostConfig().getAutoRemove();
+            stored.updateState(state -> state.setStatus(restarting ? ContainerStatus.RESTARTING : ContainerStatus.EXITED)
                     .setSupposedToRun(restarting || atShutdown)
                     .setPid(0)
                     .setRestartCount(state.getRestartCount() + (byPolicy ? 1 : 0)));
@@ -493,17 +491,17 @@ public final class Container implements CommitSource {
     }
 
     private void cleanUp(String resource, PendingCleanups.Step step) {
-        pendingCleanups.runOrDefer(resource + " of container " + record.getName(), step);
+        pendingCleanups.runOrDefer(resource + " of container " + record().getName(), step);
     }
 
     /** Releases the mounts, shared memory and network endpoints of a run. */
     private void releaseHostResources() {
-        cleanUp("mounts", () -> launcher.deactivateMounts(record));
-        cleanUp("shared memory", () -> launcher.deactivateSharedMemory(record));
+        cleanUp("mounts", () -> launcher.deactivateMounts(record()));
+        cleanUp("shared memory", () -> launcher.deactivateSharedMemory(record()));
         long detachNanos = System.nanoTime();
-        cleanUp("network endpoints", () -> context.networking().detach(record));
+        cleanUp("network endpoints", () -> context.networking().detach(record()));
         context.timings().finished(Operation.NETWORK_ACTION, "release", detachNanos);
-        clearEndpointState();
+        connections.clearEndpointState();
     }
 
     private void scheduleCleanupRetry() {
@@ -530,28 +528,28 @@ public final class Container implements CommitSource {
         try (var _ = context.starts().acquire()) {
             relaunch();
         } catch (InterruptedException e) {
-            LOG.debug("container {}: restart deferred to the next engine start", record.getName());
+            LOG.debug("container {}: restart deferred to the next engine start", record().getName());
         }
     }
 
     private void relaunch() {
         lock.lock();
         try {
-            if (status() != ContainerStatus.RESTARTING || context.shuttingDown().get()) {
+            if (stored.status() != ContainerStatus.RESTARTING || context.shuttingDown().get()) {
                 return;
             }
             try {
                 launch();
             } catch (EngineException e) {
-                LOG.warn("container {}: failed to restart: {}", record.getName(), e.text());
+                LOG.warn("container {}: failed to restart: {}", record().getName(), e.text());
                 boolean retry = StartRefusal.causing(e) == null;
                 if (retry && restarts.awaitNetworks()) {
-                    updateState(
+                    stored.updateState(
                             state -> state.setStatus(ContainerStatus.RESTARTING).setSupposedToRun(true));
                 } else if (retry
                         && RestartManager.shouldRestart(
-                                record, record.getState().getExitCode())) {
-                    updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
+                                record(), record().getState().getExitCode())) {
+                    stored.updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
                             .setSupposedToRun(true)
                             .setRestartCount(state.getRestartCount() + 1));
                     restarts.scheduleWithBackoff();
@@ -569,7 +567,7 @@ public final class Container implements CommitSource {
      */
     private void endRestarts() {
         emitEvent("stop", Map.of());
-        takeNextExit().complete(record.getState().getExitCode());
+        takeNextExit().complete(record().getState().getExitCode());
     }
 
     // ---- stop, signals, pause and updates
@@ -578,7 +576,7 @@ public final class Container implements CommitSource {
     public void recordKillRequest(String signal) {
         int number = SignalNames.number(signal, SignalNames.KILL);
         if (number == SignalNames.KILL
-                || number == SignalNames.number(record.getConfig().getStopSignal(), SignalNames.TERM)) {
+                || number == SignalNames.number(record().getConfig().getStopSignal(), SignalNames.TERM)) {
             recordStopRequest(signal);
         }
     }
@@ -588,8 +586,8 @@ public final class Container implements CommitSource {
         var _ = SignalNames.number(signal, SignalNames.TERM);
         lock.lock();
         try {
-            if (isRunningOrRestarting() && EndedTasks.isTask(record)) {
-                updateState(state -> state.setStopRequested(true));
+            if (stored.isRunningOrRestarting() && EndedTasks.isTask(record())) {
+                stored.updateState(state -> state.setStopRequested(true));
             }
         } finally {
             lock.unlock();
@@ -598,10 +596,10 @@ public final class Container implements CommitSource {
 
     /** Stops the container. An empty signal and a null timeout default to the container's configuration. */
     public void stop(String signal, @Nullable Duration timeout) throws InterruptedException {
-        if (!isRunningOrRestarting()) {
+        if (!stored.isRunningOrRestarting()) {
             throw EngineException.notModified("container " + id() + " is already stopped");
         }
-        String requested = signal.isEmpty() ? record.getConfig().getStopSignal() : signal;
+        String requested = signal.isEmpty() ? record().getConfig().getStopSignal() : signal;
         stop(SignalNames.number(requested, SignalNames.TERM), timeout != null ? timeout : stopTimeout());
     }
 
@@ -613,13 +611,13 @@ public final class Container implements CommitSource {
 
     /** Returns how long the container may take to stop; negative for no limit. */
     public Duration stopTimeout() {
-        Config config = record.getConfig();
+        Config config = record().getConfig();
         return config.hasStopTimeout() ? Duration.ofSeconds(config.getStopTimeout()) : STOP_TIMEOUT;
     }
 
     /** Stops the container with its stop signal, without counting that as a stop by its user. */
     void stopForShutdown(Duration timeout) throws InterruptedException {
-        int signal = SignalNames.number(record.getConfig().getStopSignal(), SignalNames.TERM);
+        int signal = SignalNames.number(record().getConfig().getStopSignal(), SignalNames.TERM);
         ContainerRun current;
         boolean signalled = false;
         lock.lock();
@@ -632,11 +630,11 @@ public final class Container implements CommitSource {
             if (!current.isStopping() && current.signal(signal)) {
                 signalled = true;
                 current.markStopping();
-                updateState(state -> state.setStoppedAtShutdown(true));
+                stored.updateState(state -> state.setStoppedAtShutdown(true));
                 if (health != null) {
                     health.stop();
                 }
-                resumeIfPaused();
+                freezer.resumeIfPaused();
             }
         } finally {
             lock.unlock();
@@ -661,14 +659,14 @@ public final class Container implements CommitSource {
         ContainerRun current;
         lock.lock();
         try {
-            if (status() == ContainerStatus.REMOVING) {
+            if (stored.status() == ContainerStatus.REMOVING) {
                 // Saving the record would recreate it.
                 return;
             }
-            updateState(state -> state.setStoppedByUser(true));
-            if (status() == ContainerStatus.RESTARTING) {
+            stored.updateState(state -> state.setStoppedByUser(true));
+            if (stored.status() == ContainerStatus.RESTARTING) {
                 restarts.cancel();
-                updateState(state -> state.setStatus(ContainerStatus.EXITED).setSupposedToRun(false));
+                stored.updateState(state -> state.setStatus(ContainerStatus.EXITED).setSupposedToRun(false));
                 endRestarts();
                 return;
             }
@@ -676,11 +674,11 @@ public final class Container implements CommitSource {
             if (current == null) {
                 return;
             }
-            if (!record.getState().getStoppedAtShutdown()) {
+            if (!record().getState().getStoppedAtShutdown()) {
                 current.signal(signal);
             }
             current.markStopping();
-            resumeIfPaused();
+            freezer.resumeIfPaused();
         } finally {
             lock.unlock();
         }
@@ -727,7 +725,7 @@ public final class Container implements CommitSource {
     /** Stops the container if it is running, and starts it. */
     public void restart(String signal, @Nullable Duration timeout) throws InterruptedException {
         rejectIfShuttingDown();
-        if (isRunningOrRestarting()) {
+        if (stored.isRunningOrRestarting()) {
             setRestartedByUser(true);
             try {
                 stop(signal, timeout);
@@ -754,16 +752,16 @@ public final class Container implements CommitSource {
         ContainerRun current;
         lock.lock();
         try {
-            requireRunning();
+            stored.requireRunning();
             if (isStopSignal(number)) {
-                updateState(state -> state.setStoppedByUser(true));
+                stored.updateState(state -> state.setStoppedByUser(true));
             }
             current = run;
             if (current == null || (!current.signal(number) && number != SignalNames.KILL)) {
-                throw notRunningFailure();
+                throw stored.notRunningFailure();
             }
             if (number == SignalNames.KILL) {
-                resumeIfPaused();
+                freezer.resumeIfPaused();
             }
         } finally {
             lock.unlock();
@@ -776,118 +774,37 @@ public final class Container implements CommitSource {
 
     /** As in Docker, any signal counts as a stop if the container has no stop signal: no restart follows. */
     private boolean isStopSignal(int signal) {
-        String stopSignal = record.getConfig().getStopSignal();
+        String stopSignal = record().getConfig().getStopSignal();
         return signal == SignalNames.KILL
                 || stopSignal.isEmpty()
                 || signal == SignalNames.number(stopSignal, SignalNames.TERM);
     }
 
-    /** Resumes a paused container so that it receives its signal. The runtime may already have done so. */
-    private void resumeIfPaused() {
-        if (status() != ContainerStatus.PAUSED) {
-            return;
-        }
-        try {
-            tasks.resume(id());
-        } catch (EngineException e) {
-            if (!e.text().contains("not paused") && !e.text().contains("stopped container")) {
-                throw e;
-            }
-        }
-    }
-
-    /** Returns whether the init process has exited, which the record may not show yet. */
-    private boolean hasExited() {
-        return tasks.get(id(), "")
-                .filter(process -> process.getStatus() != Status.STOPPED)
-                .isEmpty();
-    }
-
-    private void requireRunning() {
-        if (!isRunning()) {
-            throw notRunningFailure();
-        }
-    }
-
-    private EngineException notRunningFailure() {
-        return EngineException.conflict("container " + id() + " is not running");
-    }
-
     /** Pauses for work that the user did not start, such as a backup. An exec process then waits instead of failing. */
     public void pauseBriefly() {
-        pause(true);
+        freezer.pause(true);
     }
 
     public void pause() {
-        pause(false);
-    }
-
-    private void pause(boolean brief) {
-        freezeLock.writeLock().lock();
-        lock.lock();
-        try {
-            requireRunning();
-            if (status() == ContainerStatus.PAUSED) {
-                throw EngineException.conflict("Container " + id() + " is already paused");
-            }
-            try {
-                tasks.pause(id());
-            } catch (EngineException e) {
-                throw hasExited() ? notRunningFailure() : e;
-            }
-            briefPause = new CountDownLatch(brief ? 1 : 0);
-            updateState(state -> state.setStatus(ContainerStatus.PAUSED));
-        } finally {
-            lock.unlock();
-            freezeLock.writeLock().unlock();
-        }
-        emitEvent("pause", Map.of());
+        freezer.pause(false);
     }
 
     public void unpause() {
-        lock.lock();
-        try {
-            if (status() != ContainerStatus.PAUSED) {
-                // Docker responds with 500 rather than 409, and its clients rely on that.
-                throw new EngineException(EngineException.Kind.INTERNAL, "Container " + id() + " is not paused");
-            }
-            tasks.resume(id());
-            updateState(state -> state.setStatus(ContainerStatus.RUNNING));
-        } finally {
-            lock.unlock();
-        }
-        emitEvent("unpause", Map.of());
+        freezer.unpause();
     }
 
     @Override
     public PauseHandle pauseForCommit(boolean requested) {
-        if (!requested || status() != ContainerStatus.RUNNING) {
-            return () -> {};
-        }
-        try {
-            pause();
-        } catch (EngineException e) {
-            if (hasExited()) {
-                return () -> {};
-            }
-            throw e;
-        }
-        return () -> {
-            try {
-                unpause();
-            } catch (EngineException e) {
-                LOG.debug("container {}: failed to unpause: {}", record.getName(), e.text());
-            }
-        };
+        return freezer.pauseForCommit(requested);
     }
 
     void rename(String name) {
         String oldName;
         lock.lock();
         try {
-            oldName = record.getName();
-            save(record.toBuilder().setName(name).build());
-            context.networking().renamed(record);
+            oldName = record().getName();
+            stored.save(record().toBuilder().setName(name).build());
+            context.networking().renamed(record());
         } finally {
             lock.unlock();
         }
@@ -898,9 +815,9 @@ public final class Container implements CommitSource {
     public boolean replaceMount(MountPoint replacement) {
         lock.lock();
         try {
-            save(record.toBuilder()
+            stored.save(record().toBuilder()
                     .clearMounts()
-                    .addAllMounts(record.getMountsList().stream()
+                    .addAllMounts(record().getMountsList().stream()
                             .map(point ->
                                     point.getDestination().equals(replacement.getDestination()) ? replacement : point)
                             .toList())
@@ -918,13 +835,13 @@ public final class Container implements CommitSource {
         lock.lock();
         try {
             if (isRunning()) {
-                launcher.updateLimits(record, resources);
+                launcher.updateLimits(record(), resources);
             }
-            HostConfig.Builder host = record.getHostConfig().toBuilder().setResources(resources);
+            HostConfig.Builder host = record().getHostConfig().toBuilder().setResources(resources);
             if (policy != null) {
                 host.setRestartPolicy(policy);
             }
-            save(record.toBuilder().setHostConfig(host).build());
+            stored.save(record().toBuilder().setHostConfig(host).build());
         } finally {
             lock.unlock();
         }
@@ -932,7 +849,7 @@ public final class Container implements CommitSource {
     }
 
     public void resize(int height, int width) {
-        requireRunning();
+        stored.requireRunning();
         tasks.resize(id(), "", width, height);
         emitEvent("resize", Map.of("height", Integer.toString(height), "width", Integer.toString(width)));
     }
@@ -948,10 +865,10 @@ public final class Container implements CommitSource {
             return switch (condition) {
                 case "", "not-running" ->
                     // Every exit counts, even if a restart follows.
-                    isRunningOrRestarting()
+                    stored.isRunningOrRestarting()
                             ? nextExit
                             : CompletableFuture.completedFuture(
-                                    record.getState().getExitCode());
+                                    record().getState().getExitCode());
                 case "next-exit" -> nextExit;
                 case "removed" -> removed;
                 default -> throw EngineException.invalid("invalid condition: \"" + condition + "\"");
@@ -971,7 +888,7 @@ public final class Container implements CommitSource {
 
     /** Returns the overlay directories under Docker's names; empty if the snapshotter is not overlayfs. */
     public Map<String, String> layerDirectories() {
-        return storage.layerDirectories(record.getState().getPid());
+        return storage.layerDirectories(record().getState().getPid());
     }
 
     /** Measures the container's disk usage; the result is not cached. */
@@ -987,7 +904,7 @@ public final class Container implements CommitSource {
         ContainerAttachment attachment;
         lock.lock();
         try {
-            switch (status()) {
+            switch (stored.status()) {
                 case PAUSED ->
                     throw EngineException.conflict(
                             "container " + id() + " is paused, unpause the container before attach");
@@ -1010,69 +927,7 @@ public final class Container implements CommitSource {
 
     /** Returns access to the container's files, as for {@code docker cp}. */
     public ContainerFiles files() {
-        return new ContainerFiles(context, this);
-    }
-
-    /**
-     * Runs an action on the root file system. A stopped container cannot start in the meantime.
-     *
-     * @param withVolumes whether to mount a stopped container's volumes too
-     */
-    <T> T withRootFileSystem(boolean readOnly, boolean withVolumes, ContainerFiles.RootAction<T> action)
-            throws IOException {
-        while (true) {
-            ContainerRun current;
-            lock.lock();
-            try {
-                if (!isRunning()) {
-                    try (MountedRoot mounted = context.mounts()
-                            .open(record, context.layers().verifiedMounts(id()), readOnly, withVolumes)) {
-                        return action.apply(mounted.root());
-                    }
-                }
-                current = run;
-            } finally {
-                lock.unlock();
-            }
-            Optional<ConfinedRoot> running = runningRoot();
-            if (running.isPresent()) {
-                try (ConfinedRoot root = running.get()) {
-                    return action.apply(root);
-                }
-            }
-            awaitExitForFiles(current);
-        }
-    }
-
-    /** Opens the init process's root directory; empty if the process has exited. */
-    private Optional<ConfinedRoot> runningRoot() throws IOException {
-        ConfinedRoot root;
-        try {
-            root = ConfinedRoot.of(
-                    Path.of("/proc", Integer.toString(record.getState().getPid()), "root"));
-        } catch (LinuxException e) {
-            if (hasExited()) {
-                return Optional.empty();
-            }
-            throw e;
-        }
-        // If it exited before the open, its pid may have been reused.
-        if (hasExited()) {
-            root.close();
-            return Optional.empty();
-        }
-        return Optional.of(root);
-    }
-
-    private void awaitExitForFiles(@Nullable ContainerRun exiting) throws IOException {
-        try {
-            if (exiting == null || !exiting.awaitExitRecorded(KILL_TIMEOUT)) {
-                throw EngineException.conflict("container " + id() + " is exiting");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("the engine is stopping", e);
-        }
+        return new ContainerFiles(context, this, new ContainerRoot(context, stored, tasks, () -> run));
     }
 
     /**
@@ -1081,12 +936,12 @@ public final class Container implements CommitSource {
      * @param arguments of ps; empty for {@code -ef}
      */
     public ProcessList processes(String arguments) throws InterruptedException {
-        requireRunning();
+        stored.requireRunning();
         List<Integer> pids;
         try {
             pids = tasks.pids(id());
         } catch (EngineException e) {
-            throw hasExited() ? notRunningFailure() : e;
+            throw tasks.hasExited(id()) ? stored.notRunningFailure() : e;
         }
         ProcessList list = ProcessTable.of(arguments, new HashSet<>(pids));
         emitEvent("top", Map.of());
@@ -1099,12 +954,12 @@ public final class Container implements CommitSource {
      * @param previous the last sample, or null
      */
     public ContainerStats statistics(@Nullable ContainerStats previous) {
-        return ContainerStatsCollector.sample(record, previous, context.clock().instant());
+        return ContainerStatsCollector.sample(record(), previous, context.clock().instant());
     }
 
     /** Returns a reader of the resource counters; null unless the container is running or paused. */
     public @Nullable ContainerUsage usage() {
-        ContainerRecord current = record;
+        ContainerRecord current = record();
         int pid = current.getState().getPid();
         return pid == 0
                 ? null
@@ -1112,63 +967,21 @@ public final class Container implements CommitSource {
                         "", launcher.cgroupPath(current), context.host().unifiedCgroups(), pid);
     }
 
-    // ---- exec
-
-    /** Throws if the container's state does not allow an exec process, once a brief pause has ended. */
-    void awaitExecAllowed() {
-        startExec(() -> {});
-    }
-
-    /** Runs the start of an exec process if the container's state allows it. A pause waits for it. */
-    void startExec(Runnable start) {
-        freezeLock.readLock().lock();
-        try {
-            awaitBriefPause();
-            requireExecAllowed();
-            start.run();
-        } finally {
-            freezeLock.readLock().unlock();
-        }
-    }
-
-    private void awaitBriefPause() {
-        try {
-            if (!briefPause.await(1, TimeUnit.MINUTES)) {
-                throw EngineException.conflict(
-                        "Container " + id() + " is paused for a backup or copy of its data; retry when that has ended");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void requireExecAllowed() {
-        switch (status()) {
-            case RUNNING -> {}
-            case PAUSED ->
-                throw EngineException.conflict("Container " + id() + " is paused, unpause the container before exec");
-            case RESTARTING ->
-                throw EngineException.conflict(
-                        "Container " + id() + " is restarting, wait until the container is running");
-            default -> throw notRunningFailure();
-        }
-    }
-
     /** Records a probe result, and persists it if the health status changed. */
     void updateHealth(UnaryOperator<HealthRecord> change) {
         String newStatus;
         lock.lock();
         try {
-            HealthRecord before = record.getState().getHealth();
+            HealthRecord before = record().getState().getHealth();
             HealthRecord after = change.apply(before);
             newStatus = before.getStatus().equals(after.getStatus()) ? "" : after.getStatus();
-            ContainerRecord changed = record.toBuilder()
-                    .setState(record.getState().toBuilder().setHealth(after))
+            ContainerRecord changed = record().toBuilder()
+                    .setState(record().getState().toBuilder().setHealth(after))
                     .build();
             if (newStatus.isEmpty()) {
-                record = changed;
+                stored.setUnsaved(changed);
             } else {
-                save(changed);
+                stored.save(changed);
             }
         } finally {
             lock.unlock();
@@ -1180,7 +993,7 @@ public final class Container implements CommitSource {
 
     /** Returns the OCI process spec for an exec process. */
     Any execProcessSpec(ExecConfig requested) {
-        return launcher.execProcessSpec(record, requested);
+        return launcher.execProcessSpec(record(), requested);
     }
 
     // ---- recovery after an engine restart
@@ -1189,11 +1002,11 @@ public final class Container implements CommitSource {
     void recover() {
         lock.lock();
         try {
-            if (status() == ContainerStatus.REMOVING) {
-                updateState(state -> state.setStatus(ContainerStatus.DEAD));
+            if (stored.status() == ContainerStatus.REMOVING) {
+                stored.updateState(state -> state.setStatus(ContainerStatus.DEAD));
             }
-            if (!record.getState().getSupposedToRun()) {
-                apply(ContainerRecovery.whenStopped(record));
+            if (!record().getState().getSupposedToRun()) {
+                apply(ContainerRecovery.whenStopped(record()));
                 return;
             }
             Optional<Process> task = tasks.get(id(), "");
@@ -1202,7 +1015,7 @@ public final class Container implements CommitSource {
                 return;
             }
         } catch (IOException | RuntimeException e) {
-            LOG.error("container {}: failed to restore", record.getName(), e);
+            LOG.error("container {}: failed to restore", record().getName(), e);
             return;
         } finally {
             lock.unlock();
@@ -1212,14 +1025,14 @@ public final class Container implements CommitSource {
 
     /** @param exited whether the process exited while no engine was running */
     private void adopt(boolean exited) throws IOException {
-        ContainerRun newRun = ContainerRun.adopt(context, tasks, record, log, exited);
-        log.containerStarted(record);
+        ContainerRun newRun = ContainerRun.adopt(context, tasks, record(), log, exited);
+        log.containerStarted(record());
         newRun.reopenInput();
         if (!isRunning()) {
-            updateState(state -> state.setStatus(ContainerStatus.RUNNING));
+            stored.updateState(state -> state.setStatus(ContainerStatus.RUNNING));
         }
         run = newRun;
-        context.mounts().resume(record);
+        context.mounts().resume(record());
         watchExit(newRun);
         health = HealthMonitor.of(context, this);
         if (health != null) {
@@ -1232,12 +1045,12 @@ public final class Container implements CommitSource {
         lock.lock();
         try {
             releaseHostResources();
-            save(record.toBuilder()
+            stored.save(record().toBuilder()
                     .setState(ContainerRecovery.stateAfterLostTask(
-                            record.getState(), context.clock().instant()))
+                            record().getState(), context.clock().instant()))
                     .build());
             scheduleCleanupRetry();
-            apply(ContainerRecovery.afterLostTask(record));
+            apply(ContainerRecovery.afterLostTask(record()));
         } finally {
             lock.unlock();
         }
@@ -1247,7 +1060,7 @@ public final class Container implements CommitSource {
         switch (action) {
             case NONE -> {}
             case RESTART -> {
-                updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
+                stored.updateState(state -> state.setStatus(ContainerStatus.RESTARTING)
                         .setSupposedToRun(true)
                         .setStoppedByUser(false));
                 restarts.scheduleImmediately();
@@ -1256,131 +1069,9 @@ public final class Container implements CommitSource {
         }
     }
 
-    // ---- networks
-
-    /** See {@link Networking#observe}. Takes no lock, so it fails or returns nothing if the container stops. */
-    public SandboxObservation observeNetwork(boolean withUdp, BooleanSupplier ownSetup) throws IOException {
-        return context.networking().observe(record, withUdp, ownSetup);
-    }
-
-    /** Releases the container's endpoints and keeps their requested settings. */
-    private void leaveNetworks() {
-        context.networking().detach(record);
-        clearEndpointState();
-    }
-
-    private void clearEndpointState() {
-        ContainerRecord.Builder cleared = record.toBuilder().clearPorts().clearSandboxKey();
-        record.getEndpointsMap()
-                .forEach((network, settings) ->
-                        cleared.putEndpoints(network, context.networking().requestedSettings(settings)));
-        record = cleared.build();
-    }
-
-    /** Connects the container to a network, immediately if it is running. */
-    public void connect(String network, EndpointSettings requested) {
-        lock.lock();
-        try {
-            rejectIfRemoving();
-            long startNanos = System.nanoTime();
-            Map.Entry<String, EndpointSettings> endpoint = context.networking().connect(record, network, requested);
-            context.timings().finished(Operation.NETWORK_ACTION, "connect", startNanos);
-            save(record.toBuilder()
-                    .putEndpoints(endpoint.getKey(), endpoint.getValue())
-                    .clearPorts()
-                    .putAllPorts(context.networking().ports(id()))
-                    .build());
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Disconnects the container from a network, immediately if it is running. */
-    public void disconnect(String network) {
-        lock.lock();
-        try {
-            rejectIfRemoving();
-            String name = context.networking().disconnect(record, network);
-            save(record.toBuilder()
-                    .removeEndpoints(name)
-                    .clearPorts()
-                    .putAllPorts(context.networking().ports(id()))
-                    .build());
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    void removeLink(String alias) {
-        lock.lock();
-        try {
-            HostConfig host = record.getHostConfig();
-            List<String> remaining = host.getLinksList().stream()
-                    .filter(link -> !link.endsWith("/" + alias))
-                    .toList();
-            if (remaining.size() == host.getLinksCount()) {
-                throw EngineException.notFound("No such container: " + record.getName() + "/" + alias);
-            }
-            save(record.toBuilder()
-                    .setHostConfig(host.toBuilder().clearLinks().addAllLinks(remaining))
-                    .build());
-            context.networking().unlinked(record);
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private void rejectIfRemoving() {
-        if (status() == ContainerStatus.REMOVING || status() == ContainerStatus.DEAD) {
-            throw EngineException.conflict("container " + id()
-                    + " is marked for removal and cannot be connected or disconnected to the network");
-        }
-    }
-
-    // ---- the record
-
-    /** Changes the state, on disk first. Called under the lock. */
-    private void updateState(UnaryOperator<ContainerState.Builder> change) {
-        save(record.toBuilder()
-                .setState(change.apply(record.getState().toBuilder()))
-                .build());
-    }
-
-    private void save(ContainerRecord changed) {
-        try {
-            context.records().saveUnlessStopped(changed, context.executor()::isShutdown);
-        } catch (IOException e) {
-            // The state in memory stays correct; after a crash, the next engine queries containerd.
-            LOG.error("container {}: failed to save record: {}", changed.getName(), e.getMessage());
-        }
-        record = changed;
-        if (status() != ContainerStatus.PAUSED) {
-            briefPause.countDown();
-        }
-    }
-
-    public boolean isBuildStep() {
-        // Any client can set the label, but only a step has no image.
-        return record.getImageId().isEmpty() && record.getConfig().containsLabels(SkepLabel.BUILD.key());
-    }
-
-    @Override
-    public void emitEvent(String action, Map<String, String> extraAttributes) {
-        if (isBuildStep()) {
-            return;
-        }
-        Map<String, String> attributes = new HashMap<>(record.getConfig().getLabelsMap());
-        attributes.put("image", record.getConfig().getImage());
-        attributes.put("name", record.getName());
-        attributes.putAll(extraAttributes);
-        context.events()
-                .accept(new EngineEvent(
-                        "container", action, id(), attributes, context.clock().instant()));
-    }
-
     /** Returns the container's AppArmor profile, or empty if it has none. */
     public String appArmorProfile() {
-        return SecurityOptions.of(record.getHostConfig()).apparmor();
+        return SecurityOptions.of(record().getHostConfig()).apparmor();
     }
 
     /** Returns the API name of a status. */

@@ -52,9 +52,11 @@ public final class ContainerFiles {
 
     private final ContainerContext context;
     private final Container container;
+    private final ContainerRoot rootFileSystem;
 
-    ContainerFiles(ContainerContext parts, Container container) {
+    ContainerFiles(ContainerContext parts, Container container, ContainerRoot rootFileSystem) {
         this.context = parts;
+        this.rootFileSystem = rootFileSystem;
         this.container = container;
     }
 
@@ -102,7 +104,7 @@ public final class ContainerFiles {
             throw EngineException.invalid("missing parameter: path");
         }
         try {
-            return container.withRootFileSystem(readOnly, true, work);
+            return rootFileSystem.use(readOnly, true, work);
         } catch (NoSuchFileException | NotDirectoryException e) {
             throw EngineException.notFound("Could not find the file " + path + " in container " + container.id());
         } catch (IOException e) {
@@ -242,7 +244,7 @@ public final class ContainerFiles {
 
     /** Archives the container's root file system, without volumes and kernel file systems. */
     public void export(OutputStream out) throws IOException {
-        container.withRootFileSystem(true, false, root -> {
+        rootFileSystem.use(true, false, root -> {
             try (Entry place = root.entry("", true)) {
                 long own = Status.of(place.path()).fileSystem();
                 TreeArchive.write(place, "", fileSystem -> fileSystem == own, out);

@@ -542,7 +542,7 @@ public final class Containers {
         if (slash <= 0) {
             throw EngineException.conflict("Conflict, cannot remove the default link name of the container");
         }
-        require(link.substring(0, slash)).removeLink(link.substring(slash + 1));
+        require(link.substring(0, slash)).connections().removeLink(link.substring(slash + 1));
     }
 
     public void remove(Container container, boolean force, boolean volumes) throws InterruptedException {

@@ -120,7 +120,7 @@ public final class Exec {
      * @throws EngineException CONFLICT if it was already started or its container is not running
      */
     public void start(int height, int width) {
-        container.startExec(this::launchOnce);
+        container.freezer().startExec(this::launchOnce);
         container.emitEvent("exec_start: " + command(), Map.of("execID", id));
         int rows = height > 0 ? height : size(0);
         int columns = width > 0 ? width : size(1);

@@ -31,7 +31,7 @@ public final class Execs {
         if (config.getCmdCount() == 0 || config.getCmd(0).isEmpty()) {
             throw EngineException.invalid("No exec command specified");
         }
-        container.awaitExecAllowed();
+        container.freezer().awaitExecAllowed();
         evictExpired();
         Exec exec = Exec.create(context, container, config);
         byId.put(exec.id(), exec);

@@ -317,13 +317,13 @@ final class ContainerNetworkingTest {
         engine.containers().rename(app, "worker");
         assertThat(in(of(app), "busybox", "nslookup", "worker", "127.0.0.11")).contains(address(app, "shop"));
 
-        app.connect("backend", EndpointSettings.getDefaultInstance());
+        app.connections().connect("backend", EndpointSettings.getDefaultInstance());
         assertThat(app.record().getEndpointsMap()).containsOnlyKeys("shop", "backend");
-        app.disconnect("shop");
+        app.connections().disconnect("shop");
         assertThat(app.record().getEndpointsMap()).containsOnlyKeys("backend");
-        app.connect("shop", EndpointSettings.getDefaultInstance());
+        app.connections().connect("shop", EndpointSettings.getDefaultInstance());
         app.stop("KILL", null);
-        app.disconnect("backend");
+        app.connections().disconnect("backend");
         app.start();
         assertThat(app.record().getEndpointsMap()).containsOnlyKeys("shop");
     }

@@ -114,7 +114,7 @@ final class ContainerAttachments implements SwarmNetworkAttacher {
             stateOf(taskId).requested = true;
             Task task = stateOf(taskId).assigned.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             NetworkAttachment attachment = task.getNetworks(0);
-            if (TaskNetworks.isNodeLocal(attachment.getNetwork())) {
+            if (NetworkKinds.isNodeLocal(attachment.getNetwork())) {
                 return new SwarmAttachment(
                         OverlayRecords.of(attachment.getNetwork()),
                         requested,

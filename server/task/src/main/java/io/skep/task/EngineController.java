@@ -11,17 +11,8 @@ import io.skep.common.MissingBindSourceException;
 import io.skep.common.Times;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.engine.container.Container;
-import io.skep.engine.container.Containers;
-import io.skep.engine.gate.StartRefusal;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
-import io.skep.engine.record.CreateContainer;
-import io.skep.engine.record.HostConfig;
-import io.skep.engine.record.Mount;
-import io.skep.engine.record.PortBindings;
-import io.skep.engine.record.TaskOrigin;
-import io.skep.wire.PortConfig;
-import io.skep.wire.PortStatus;
 import io.skep.wire.Reachability;
 import io.skep.wire.Task;
 import io.skep.wire.TaskStatus;
@@ -30,9 +21,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,13 +45,9 @@ final class EngineController implements TaskController {
     private final TaskIsolator isolator;
     private final StorageWatch storage;
     private final UserStop userStop;
+    private final TaskPreparer preparer;
     private volatile Task task;
     private volatile @Nullable Container container;
-
-    /** Whether the image was pulled. A task that then waits for a volume does not pull it every second. */
-    private volatile boolean pulled;
-
-    private volatile String pullFailure = "";
 
     /** Set once, because the output of a health check may vary, and each new status is a Raft write. */
     private volatile String firstStartStatus = "";
@@ -86,6 +71,7 @@ final class EngineController implements TaskController {
         this.taskId = task.getId();
         this.task = task;
         this.storage = new StorageWatch(task);
+        this.preparer = new TaskPreparer(executor, this::task, storage);
         this.resumedReport = TaskObserver.reported(task);
         this.isolator = executor.networks().isolator(task);
         this.userStop = new UserStop(task.getUserStopPolicy(), executor.trees(), this::startAgain);
@@ -104,7 +90,7 @@ final class EngineController implements TaskController {
             abandoned = true;
         }
         Container known = container;
-        if (known != null && isRunning(known.record().getState())) {
+        if (known != null && ContainerStates.isRunning(known.record().getState())) {
             // The engine has not seen the exit, so other nodes still send requests here.
             Thread.ofVirtual().name("task-withdraw-" + taskId).start(() -> {
                 try {
@@ -147,53 +133,7 @@ final class EngineController implements TaskController {
         return task;
     }
 
-    // ---- operations
-
-    /** The body of one operation. */
-    private interface Work {
-        void run(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException;
-    }
-
-    /** The cancellation flag of an operation, and the semaphore that wakes it. */
-    private static final class Cancellation {
-        private final Semaphore wake = new Semaphore(0);
-        private volatile boolean requested;
-        private @Nullable Thread interruptible;
-
-        void cancel() {
-            requested = true;
-            wake.release();
-            synchronized (this) {
-                if (interruptible != null) {
-                    interruptible.interrupt();
-                }
-            }
-        }
-
-        /** Runs something that may be interrupted at any point. */
-        void interruptibly(Work work) throws TaskFailure, IOException, InterruptedException {
-            synchronized (this) {
-                check();
-                interruptible = Thread.currentThread();
-            }
-            try {
-                work.run(this);
-            } finally {
-                synchronized (this) {
-                    interruptible = null;
-                    var _ = Thread.interrupted();
-                }
-            }
-        }
-
-        void check() throws TaskFailure {
-            if (requested) {
-                throw TaskFailure.temporary("cancelled");
-            }
-        }
-    }
-
-    private TaskOperation operation(String name, Work work) {
+    private TaskOperation operation(String name, Cancellation.Work work) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         Cancellation cancellation = new Cancellation();
         Thread.ofVirtual().name("task-" + name + "-" + taskId).start(() -> {
@@ -211,11 +151,11 @@ final class EngineController implements TaskController {
             }
         });
         var _ = ended.whenComplete((_, failure) -> {
-            if (failure != null && !cancellation.requested) {
+            if (failure != null && !cancellation.isRequested()) {
                 executor.countFailure();
             }
             boolean retried = failure instanceof TaskFailure known && known.isTemporary();
-            if (cancellation.requested || (failure != null && !retried)) {
+            if (cancellation.isRequested() || (failure != null && !retried)) {
                 executor.sharedVolumes().release(taskId);
             }
         });
@@ -277,122 +217,13 @@ final class EngineController implements TaskController {
         }
     }
 
-    // ---- operation bodies
-
     private void prepareNow(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
         if (find() == null) {
-            create(cancellation);
+            container = preparer.create(cancellation);
         }
         Container found = require();
         if (found.record().getState().getStatus() == ContainerStatus.CREATED) {
-            writeTrees(cancellation, _ -> executor.trees().prepare(task, found));
-        }
-    }
-
-    private static void writeTrees(Cancellation cancellation, Work work)
-            throws TaskFailure, IOException, InterruptedException {
-        try {
-            cancellation.interruptibly(work);
-        } catch (InterruptedException e) {
-            cancellation.check();
-            throw e;
-        }
-    }
-
-    private void create(Cancellation cancellation) throws TaskFailure, IOException, InterruptedException {
-        if (executor.containers().isShuttingDown()) {
-            throw TaskFailure.temporary("the host is shutting down");
-        }
-        TaskContainer wanted = TaskContainer.of(task, executor.node());
-        CreateContainer create = SharedVolumeAccess.withLabels(wanted.create(), task);
-        requireMountSources(create.getHostConfig(), cancellation);
-        executor.sourceLeases().admit(task);
-        executor.volumes().require(task);
-        executor.volumes()
-                .requireNoneInDocker(
-                        task, create.getHostConfig(), executor.node().hostname());
-        executor.certificates().write(task);
-        if (!pulled) {
-            pullFailure = pull(wanted, cancellation);
-            pulled = true;
-        }
-        cancellation.check();
-        String failure = pullFailure;
-        create = TaskNetworkMode.apply(create, task, TaskNetworkMode.provider(executor, task));
-        // Check the volumes again, because a pull can take minutes.
-        executor.volumes().require(task);
-        // Before the container is created, which fills an empty volume from the image.
-        cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
-        create = executor.certificates().addTo(create, task);
-        List<Mount> files = executor.files().write(task, executor.node());
-        if (!files.isEmpty()) {
-            CreateContainer.Builder more = create.toBuilder();
-            more.getHostConfigBuilder().addAllMounts(files);
-            create = more.build();
-        }
-        try (var _ = executor.containers().startLimit().acquire()) {
-            cancellation.check();
-            CreateContainer complete = create.toBuilder()
-                    .setOrigin(TaskOrigin.newBuilder()
-                            .putAllServiceLabels(task.getServiceAnnotations().getLabelsMap())
-                            .setSpecVersion(task.getSpecVersion().getIndex()))
-                    .build();
-            container = executor.volumes()
-                    .createContainer(
-                            task,
-                            complete,
-                            request -> executor.networks()
-                                    .create(task, () -> executor.containers().create(wanted.name(), request, "")));
-        } catch (EngineException e) {
-            if (e.kind() == EngineException.Kind.NOT_FOUND && !failure.isEmpty()) {
-                throw TaskFailure.fatal(e.text() + " (" + failure + ")");
-            }
-            throw e;
-        }
-    }
-
-    /**
-     * Checks the mount sources. This runs first, so that a task that waits for days causes no registry requests or disk
-     * writes.
-     */
-    private void requireMountSources(HostConfig host, Cancellation cancellation)
-            throws TaskFailure, IOException, InterruptedException {
-        Containers containers = executor.containers();
-        try {
-            cancellation.interruptibly(now -> containers.requireMountSources(host));
-            cancellation.interruptibly(_ -> storage.requireData(task));
-        } catch (InterruptedException e) {
-            cancellation.check();
-            throw e;
-        } catch (EngineException e) {
-            cancellation.check();
-            if (e.kind() == EngineException.Kind.UNAVAILABLE) {
-                throw TaskFailure.waiting(WaitingReason.MOUNT_UNAVAILABLE, "waits: " + e.text());
-            }
-            throw e;
-        }
-    }
-
-    /**
-     * Pulls the image, and returns the error or an empty string. A failure is not fatal, because a local copy may
-     * exist.
-     */
-    private String pull(TaskContainer wanted, Cancellation cancellation)
-            throws TaskFailure, IOException, InterruptedException {
-        try {
-            cancellation.interruptibly(now -> executor.images()
-                    .pull(
-                            wanted.create().getConfig().getImage(),
-                            task.getSpec().getContainer().getPullOptions().getRegistryAuth(),
-                            _ -> {}));
-            return "";
-        } catch (EngineException e) {
-            cancellation.check();
-            LOG.info("failed to pull image: task.id={} service.id={}: {}", taskId, task.getServiceId(), e.text());
-            return e.text();
-        } catch (InterruptedException e) {
-            cancellation.check();
-            throw e;
+            preparer.writeTrees(found, cancellation);
         }
     }
 
@@ -405,7 +236,7 @@ final class EngineController implements TaskController {
 
     private void startAgain(Container found) throws TaskFailure, IOException, InterruptedException {
         prepareAndLaunch(found, new Cancellation(), true);
-        if (!isStarting(found.record().getState())) {
+        if (!ContainerStates.isStarting(found.record().getState())) {
             announce(found);
         }
     }
@@ -416,33 +247,7 @@ final class EngineController implements TaskController {
         executor.networks().register(task);
         isolator.apply();
         if (again || found.record().getState().getStatus() == ContainerStatus.CREATED) {
-            TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
-            // A user who has stopped the container may have emptied its directories on purpose.
-            if (!again) {
-                requireMountSources(found.record().getHostConfig(), cancellation);
-            }
-            executor.certificates().write(task);
-            executor.sourceLeases().admit(task);
-            executor.volumes().mark(task);
-            cancellation.interruptibly(_ -> executor.sharedVolumes().acquire(task));
-            writeTrees(cancellation, _ -> executor.trees().beforeStart(task, found));
-            executor.volumes().requireAdmissible(found);
-            try (var _ = executor.containers().startLimit().acquire()) {
-                cancellation.check();
-                executor.files().write(task, executor.node());
-                executor.networkConfigurer().apply();
-                executor.networks().ensure(task);
-                launch(found);
-                executor.sourceLeases().afterStart();
-            } catch (EngineException e) {
-                // Another writer may have started since the checks, and the provider may have stopped.
-                StartRefusal refusal = StartRefusal.causing(e);
-                if (refusal != null) {
-                    throw TaskVolumes.waiting(refusal);
-                }
-                TaskNetworkMode.requireRunning(task, TaskNetworkMode.provider(executor, task));
-                throw e;
-            }
+            preparer.start(found, cancellation, again, this::launch);
         }
         if (ComposeBehaviour.appliesTo(task) && found.record().getState().hasHealth()) {
             executor.networks().announceStarting(task, found);
@@ -456,11 +261,11 @@ final class EngineController implements TaskController {
     private void awaitHealthy(Container found, Cancellation cancellation)
             throws TaskFailure, IOException, InterruptedException {
         ContainerState started = awaitChange(
-                found, cancellation, state -> !isRunning(state) || !isStarting(state) || lacksHealthCheck(state));
+                found, cancellation, state -> !ContainerStates.isRunning(state) || !ContainerStates.isStarting(state) || lacksHealthCheck(state));
         failIfStoppedAtShutdown(started);
         failIfRemovedByUser(found, started);
         // A moment in the running state would release dependents, and let a start-first update stop the old task.
-        if (started.hasHealth() && !isRunning(started)) {
+        if (started.hasHealth() && !ContainerStates.isRunning(started)) {
             failIfStoppedByUser(started);
             throw started.getExitCode() == 0 ? TaskFailure.completedWhileStarting() : exited(started);
         }
@@ -471,7 +276,7 @@ final class EngineController implements TaskController {
                 missingCheckStatus = ExitReasons.healthCheckMissing(started);
             }
             throw TaskFailure.waiting(WaitingReason.HEALTH_CHECK_MISSING, missingCheckStatus);
-        } else if (isUnhealthy(started)) {
+        } else if (ContainerStates.isUnhealthy(started)) {
             throw isInFirstStart(started) ? notHealthyYet(started) : stopUnhealthy(found, started);
         }
         announce(found);
@@ -525,7 +330,7 @@ final class EngineController implements TaskController {
     }
 
     private void announce(Container found) throws IOException, InterruptedException {
-        if (isRunning(found.record().getState()) && !executor.containers().isShuttingDown()) {
+        if (ContainerStates.isRunning(found.record().getState()) && !executor.containers().isShuttingDown()) {
             executor.networks().announce(task, found);
         }
     }
@@ -533,13 +338,13 @@ final class EngineController implements TaskController {
     /** Takes the task out of load balancing and DNS, and waits for the requests that it is serving. */
     void withdraw() throws InterruptedException {
         Container found = find();
-        if (found != null && isRunning(found.record().getState())) {
+        if (found != null && ContainerStates.isRunning(found.record().getState())) {
             executor.networks().withdraw(task, found);
         }
     }
 
     private static void failIfStoppedAtShutdown(ContainerState state) throws TaskFailure {
-        if (state.getStoppedAtShutdown() && !isRunning(state)) {
+        if (state.getStoppedAtShutdown() && !ContainerStates.isRunning(state)) {
             throw TaskFailure.hostShutdown();
         }
     }
@@ -550,16 +355,16 @@ final class EngineController implements TaskController {
         executor.volumes().markRunning(task);
         // The previous daemon may have stopped before it applied a change.
         isolator.applyOrRetry();
-        if (!isStarting(found.record().getState())) {
+        if (!ContainerStates.isStarting(found.record().getState())) {
             announce(found);
         }
         TaskObserver running =
-                task.hasOneOff() ? null : new TaskObserver(executor, task, found, storage, report(), statusListener);
+                task.hasOneOff() ? null : new TaskObserver(executor.observerContext(), task, found, storage, report(), statusListener);
         observer = running;
-        ContainerState state = awaitChange(found, cancellation, each -> !isRunning(each) || isUnhealthy(each), running);
+        ContainerState state = awaitChange(found, cancellation, each -> !ContainerStates.isRunning(each) || ContainerStates.isUnhealthy(each), running);
         failIfStoppedAtShutdown(state);
         failIfRemovedByUser(found, state);
-        if (isRunning(state)) {
+        if (ContainerStates.isRunning(state)) {
             LOG.info("stopping unhealthy task: task.id={} service.id={}", taskId, task.getServiceId());
             throw stopUnhealthy(found, state);
         }
@@ -601,8 +406,8 @@ final class EngineController implements TaskController {
             java.util.function.Predicate<ContainerState> condition,
             @Nullable TaskObserver meanwhile)
             throws TaskFailure, InterruptedException {
-        Runnable watcher = cancellation.wake::release;
-        Container provider = TaskNetworkMode.provider(executor, task);
+        Runnable watcher = cancellation.wake()::release;
+        Container provider = TaskNetworkMode.provider(executor.containers(), task);
         List<String> watched = provider == null ? List.of(found.id()) : List.of(found.id(), provider.id());
         watched.forEach(id -> executor.watch(id, watcher));
         boolean own = found.equals(container);
@@ -616,7 +421,7 @@ final class EngineController implements TaskController {
                 boolean requested = own && userStop.isRequested(found, state);
                 // A health check often fails while its server shuts down.
                 boolean suspended =
-                        requested && (isRunning(state) ? isUnhealthy(state) : userStop.awaitsStart(found, state));
+                        requested && (ContainerStates.isRunning(state) ? ContainerStates.isUnhealthy(state) : userStop.awaitsStart(found, state));
                 if (!requested
                         && TaskNetworkMode.isLost(task, state, provider)
                         && !executor.containers().isShuttingDown()) {
@@ -627,21 +432,21 @@ final class EngineController implements TaskController {
                 }
                 cancellation.check();
                 if (suspended) {
-                    cancellation.wake.acquire();
-                } else if (meanwhile == null && task.getJudged() && isStarting(state)) {
+                    cancellation.wake().acquire();
+                } else if (meanwhile == null && task.getJudged() && ContainerStates.isStarting(state)) {
                     // The result of a single health check causes no event.
-                    var _ = cancellation.wake.tryAcquire(1, TimeUnit.SECONDS);
+                    var _ = cancellation.wake().tryAcquire(1, TimeUnit.SECONDS);
                 } else if (meanwhile == null || isAbandoned()) {
-                    cancellation.wake.acquire();
+                    cancellation.wake().acquire();
                 } else {
-                    var _ = cancellation.wake.tryAcquire(meanwhile.poll(task), TimeUnit.NANOSECONDS);
+                    var _ = cancellation.wake().tryAcquire(meanwhile.poll(task), TimeUnit.NANOSECONDS);
                 }
-                cancellation.wake.drainPermits();
+                cancellation.wake().drainPermits();
             }
         } finally {
             watched.forEach(id -> executor.unwatch(id, watcher));
         }
-        if (!isRunning(state)) {
+        if (!ContainerStates.isRunning(state)) {
             if (own) {
                 userStop.end();
             }
@@ -659,36 +464,20 @@ final class EngineController implements TaskController {
         }
     }
 
-    /** Returns whether the task goes on, which includes a pause and a restart by a user. */
-    static boolean isRunning(ContainerState state) {
-        return switch (state.getStatus()) {
-            case RUNNING, PAUSED, RESTARTING -> true;
-            case CREATED, REMOVING, EXITED, DEAD, UNRECOGNIZED -> false;
-        };
-    }
-
-    private static boolean isStarting(ContainerState state) {
-        return state.hasHealth() && state.getHealth().getStatus().equals("starting");
-    }
-
-    private static boolean isUnhealthy(ContainerState state) {
-        return state.hasHealth() && state.getHealth().getStatus().equals("unhealthy");
-    }
-
     /**
      * Waits for a provider's companions, which the managers stop together with it. They must exit first, so that they
      * do not outlive its tunnel.
      */
     private void awaitCompanions(Cancellation cancellation) throws TaskFailure, InterruptedException {
         Container found = find();
-        Container companion = found == null ? null : TaskNetworkMode.runningCompanion(executor, found);
+        Container companion = found == null ? null : TaskNetworkMode.runningCompanion(executor.containers(), found);
         if (found == null || companion == null) {
             return;
         }
         withdraw();
         while (companion != null) {
-            awaitChange(companion, cancellation, state -> !isRunning(state));
-            companion = TaskNetworkMode.runningCompanion(executor, found);
+            awaitChange(companion, cancellation, state -> !ContainerStates.isRunning(state));
+            companion = TaskNetworkMode.runningCompanion(executor.containers(), found);
         }
     }
 
@@ -763,18 +552,6 @@ final class EngineController implements TaskController {
                 TaskContainer.nanos(task.getSpec().getContainer().getStopGracePeriod()));
     }
 
-    // ---- status
-
-    /** Fills in the host port that the engine allocated, if the spec has none. */
-    private static PortConfig published(PortConfig port, @Nullable PortBindings bound) {
-        if (port.getPublishedPort() != 0 || bound == null || bound.getBindingsCount() == 0) {
-            return port;
-        }
-        return port.toBuilder()
-                .setPublishedPort(Integer.parseInt(bound.getBindings(0).getHostPort()))
-                .build();
-    }
-
     private @Nullable Reachability report() {
         TaskObserver current = observer;
         return current == null ? resumedReport : current.report();
@@ -810,12 +587,8 @@ final class EngineController implements TaskController {
         if (state.getStatus() != ContainerStatus.CREATED && !mounts.equals(TaskStorage.getDefaultInstance())) {
             status.getContainerBuilder().setStorage(mounts);
         }
-        List<PortConfig> asked = TaskContainer.hostPorts(task);
-        if (!asked.isEmpty() && isRunning(state)) {
-            PortStatus.Builder ports = PortStatus.newBuilder();
-            Map<String, PortBindings> bound = found.record().getPortsMap();
-            asked.forEach(port -> ports.addPorts(published(port, bound.get(TaskContainer.containerPort(port)))));
-            status.setPortStatus(ports);
+        if (ContainerStates.isRunning(state) && !TaskContainer.hostPorts(task).isEmpty()) {
+            status.setPortStatus(TaskContainer.portStatus(task, found.record()));
         }
     }
 }

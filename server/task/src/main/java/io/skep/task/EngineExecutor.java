@@ -23,7 +23,6 @@ import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gc.ServiceImages;
 import io.skep.engine.log.LogDrivers;
-import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.volume.Volumes;
 import io.skep.engine.volume.WriterFences;
 import io.skep.image.ImagePeers;
@@ -46,7 +45,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -374,7 +372,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
                 () -> containers().all().stream()
                         .map(Container::record)
                         // The task reports a client's stop in its status, and may go on after it.
-                        .filter(record -> EngineController.isRunning(record.getState())
+                        .filter(record -> ContainerStates.isRunning(record.getState())
                                 || record.getState().getStopRequested())
                         .map(record -> record.getConfig().getLabelsOrDefault(TaskContainer.LABEL_TASK, ""))
                         .filter(taskIds::contains)
@@ -486,9 +484,8 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         return sharedVolumes;
     }
 
-    @Nullable
-    Duration backupPause(Container container) {
-        return backupPauses.heldFor(container);
+    ObserverContext observerContext() {
+        return new ObserverContext(containers(), networks, backupPauses, node);
     }
 
     TaskImages images() {
@@ -518,10 +515,6 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         return containers().withLabel(TaskContainer.LABEL_TASK, taskId);
     }
 
-    static boolean hasStarted(@Nullable Container container) {
-        return container != null && container.record().getState().getStatus() != ContainerStatus.CREATED;
-    }
-
     /** Waits for a task's container to start, and returns it. There is no timeout; interrupt the thread to cancel. */
     Container awaitStart(String taskId) throws InterruptedException {
         Semaphore news = new Semaphore(0);
@@ -529,7 +522,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         try {
             while (true) {
                 Container container = find(taskId);
-                if (container != null && hasStarted(container)) {
+                if (container != null && ContainerStates.hasStarted(container)) {
                     return container;
                 }
                 news.acquire();

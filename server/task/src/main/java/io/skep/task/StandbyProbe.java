@@ -85,7 +85,7 @@ final class StandbyProbe {
         try {
             List<Task> own = executor.tasks()
                     .filter(each ->
-                            each.getServiceId().equals(task.getServiceId()) && isRunning(executor.find(each.getId())))
+                            each.getServiceId().equals(task.getServiceId()) && ContainerStates.isRunning(executor.find(each.getId())))
                     .toList();
             if (!(own.isEmpty() ? checkStart(check) : describeRunning(own, check))) {
                 return null;
@@ -100,11 +100,6 @@ final class StandbyProbe {
         }
         logged = check.getProblem();
         return check.build();
-    }
-
-    private static boolean isRunning(@Nullable Container container) {
-        return container != null
-                && EngineController.isRunning(container.record().getState());
     }
 
     /** A node that runs the service pulls nothing. It reports what the standbys have to match. */
@@ -222,7 +217,7 @@ final class StandbyProbe {
             }
         }
         for (Container container : executor.containers().all()) {
-            if (isRunning(container)) {
+            if (ContainerStates.isRunning(container)) {
                 container
                         .record()
                         .getPortsMap()

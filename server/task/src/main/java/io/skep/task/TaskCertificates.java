@@ -181,7 +181,7 @@ final class TaskCertificates {
         if (Files.exists(signalDue) && !signal.isEmpty()) {
             Container container = containers.apply(task.getId());
             if (container != null
-                    && EngineController.isRunning(container.record().getState())) {
+                    && ContainerStates.isRunning(container.record().getState())) {
                 container.kill(signal);
             }
         }

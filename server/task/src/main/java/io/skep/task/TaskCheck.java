@@ -44,15 +44,15 @@ final class TaskCheck {
     /** @param sockets null if they are unknown */
     record Result(@Nullable Set<ListeningSocket> sockets, List<BrokenStep> broken) {}
 
-    private final EngineExecutor executor;
+    private final ObserverContext context;
     private final Container container;
     private final Set<Integer> udpPorts;
     private final QueueWatch queues;
 
     /** @param udpPorts the only UDP sockets that are reported, because those of clients look the same */
-    TaskCheck(EngineExecutor executor, Container container, Set<Integer> udpPorts, QueueWatch queues) {
+    TaskCheck(ObserverContext context, Container container, Set<Integer> udpPorts, QueueWatch queues) {
         this.queues = queues;
-        this.executor = executor;
+        this.context = context;
         this.container = container;
         this.udpPorts = udpPorts;
     }
@@ -64,10 +64,10 @@ final class TaskCheck {
     Result run(Task task, Duration age) throws IOException, InterruptedException {
         ContainerRecord record = container.record();
         ContainerUsage usage = container.usage();
-        Duration pause = executor.backupPause(container);
+        Duration pause = context.pauses().heldFor(container);
         if (usage == null
                 || container.isCleaningUp()
-                || executor.containers().isShuttingDown()
+                || context.containers().isShuttingDown()
                 || (pause != null && pause.compareTo(QUIET_PAUSE) < 0)) {
             return null;
         }
@@ -128,7 +128,7 @@ final class TaskCheck {
     private boolean hasOwnSetup() {
         ContainerRecord own = container.record();
         return configuresNetwork(own.getHostConfig())
-                || executor.containers()
+                || context.containers()
                                 .find(other -> other.getState().getPid() != 0
                                         && joins(other.getHostConfig().getNetworkMode(), own)
                                         && configuresNetwork(other.getHostConfig()))
@@ -154,7 +154,7 @@ final class TaskCheck {
     private void reconcileEndpoints(Task task, List<BrokenStep> broken) {
         for (String network : TaskNetworks.misconnected(task, container.record())) {
             try {
-                executor.networks().reconnect(task, container, network, wantedEndpoint(task, network));
+                context.networks().reconnect(task, container, network, wantedEndpoint(task, network));
                 LOG.warn("task network: repaired: connected task {} to network {}", TaskTemplates.name(task), network);
             } catch (EngineException e) {
                 LOG.debug("failed to connect task to network {}: task.id={}: {}", network, task.getId(), e.text());
@@ -165,7 +165,7 @@ final class TaskCheck {
 
     private EndpointSettings wantedEndpoint(Task task, String network) {
         Map<String, EndpointSettings> endpoints = TaskNetworkMode.withFixedAddresses(
-                        TaskContainer.of(task, executor.node()).create(), task)
+                        TaskContainer.of(task, context.node().get()).create(), task)
                 .getNetworkingConfig()
                 .getEndpointsConfigMap();
         return endpoints.getOrDefault(network, EndpointSettings.getDefaultInstance());
@@ -174,7 +174,7 @@ final class TaskCheck {
     private void reconcileNames(Task task, List<BrokenStep> broken) throws IOException, InterruptedException {
         ContainerRecord record = container.record();
         if (record.getState().getPid() == 0
-                || executor.networks().unannounced(task, record).isEmpty()) {
+                || context.networks().unannounced(task, record).isEmpty()) {
             return;
         }
         if (record.getState().hasHealth()
@@ -185,9 +185,9 @@ final class TaskCheck {
                     "check its logs\ndocker service logs " + task.getId()));
             return;
         }
-        executor.networks().announce(task, container);
+        context.networks().announce(task, container);
         LOG.info("announced task again: task.id={} service.id={}", task.getId(), task.getServiceId());
-        executor.networks()
+        context.networks()
                 .unannounced(task, container.record())
                 .forEach(network -> broken.add(
                         step(Step.NAME, "is missing from DNS and load balancing in network " + network, NET_CHECK)));
@@ -227,7 +227,7 @@ final class TaskCheck {
                 continue;
             }
             if (target.isEmpty()
-                    || (usesMesh(task, port) && !executor.networks().hasGatewayBridge(container))) {
+                    || (usesMesh(task, port) && !context.networks().hasGatewayBridge(container))) {
                 broken.add(step(
                         Step.PORT,
                         "has no interface that its published port " + port + "/tcp can lead to",

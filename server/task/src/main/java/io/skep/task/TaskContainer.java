@@ -10,6 +10,7 @@ import io.skep.common.label.StackLabels;
 import io.skep.control.model.BoundPorts;
 import io.skep.engine.record.BindOptions;
 import io.skep.engine.record.Config;
+import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.Driver;
 import io.skep.engine.record.EndpointIpamConfig;
@@ -34,6 +35,7 @@ import io.skep.wire.HostOptions;
 import io.skep.wire.Network;
 import io.skep.wire.NetworkAttachment;
 import io.skep.wire.PortConfig;
+import io.skep.wire.PortStatus;
 import io.skep.wire.Privileges;
 import io.skep.wire.Task;
 import java.nio.charset.StandardCharsets;
@@ -44,6 +46,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The container name and create request for a swarm task.
@@ -361,7 +364,7 @@ record TaskContainer(String name, CreateContainer create) {
         NetworkingConfig.Builder networking = NetworkingConfig.newBuilder();
         for (NetworkAttachment attachment : task.getNetworksList()) {
             Network network = attachment.getNetwork();
-            if (TaskNetworks.isNodeLocal(network)) {
+            if (NetworkKinds.isNodeLocal(network)) {
                 networking.putEndpointsConfig(
                         name(network),
                         EndpointSettings.newBuilder()
@@ -370,9 +373,9 @@ record TaskContainer(String name, CreateContainer create) {
                                 .build());
             } else if (network.getSpec().getIngress()) {
                 networking.putEndpointsConfig(name(network), ingressSettings(task, attachment));
-            } else if (TaskNetworks.isOverlay(network)) {
+            } else if (NetworkKinds.isOverlay(network)) {
                 networking.putEndpointsConfig(name(network), endpointSettings(attachment));
-            } else if (!TaskNetworks.isPredefined(network) || !PREDEFINED_NETWORKS.contains(name(network))) {
+            } else if (!NetworkKinds.isPredefined(network) || !PREDEFINED_NETWORKS.contains(name(network))) {
                 String driver = network.getDriverState().getName();
                 throw EngineException.invalid(
                         "network \"" + name(network) + "\" (driver " + (driver.isEmpty() ? "overlay" : driver)
@@ -514,6 +517,23 @@ record TaskContainer(String name, CreateContainer create) {
         return task.getEndpoint().getPortsList().stream()
                 .filter(port -> port.getPublishMode() == PortConfig.PublishMode.HOST)
                 .toList();
+    }
+
+    /** Returns the {@link #hostPorts} of a task as its running container has published them. */
+    static PortStatus portStatus(Task task, ContainerRecord container) {
+        PortStatus.Builder ports = PortStatus.newBuilder();
+        hostPorts(task).forEach(port -> ports.addPorts(published(port, container.getPortsMap().get(containerPort(port)))));
+        return ports.build();
+    }
+
+    /** Fills in the host port that the engine allocated, if the spec has none. */
+    private static PortConfig published(PortConfig port, @Nullable PortBindings bound) {
+        if (port.getPublishedPort() != 0 || bound == null || bound.getBindingsCount() == 0) {
+            return port;
+        }
+        return port.toBuilder()
+                .setPublishedPort(Integer.parseInt(bound.getBindings(0).getHostPort()))
+                .build();
     }
 
     static String containerPort(PortConfig port) {

@@ -44,7 +44,7 @@ final class TaskLogStreamer {
     private void run() {
         try {
             Container container = executor.find(task.getId());
-            boolean isNew = options.getFollow() && !EngineExecutor.hasStarted(container);
+            boolean isNew = options.getFollow() && !ContainerStates.hasStarted(container);
             if (isNew) {
                 container = executor.awaitStart(task.getId());
             }

@@ -3,6 +3,7 @@ package io.skep.task;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.apitypes.finding.WaitingReason;
 import io.skep.engine.container.Container;
+import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.CreateContainer;
@@ -35,17 +36,19 @@ final class TaskNetworkMode {
     }
 
     /** Returns the container of the task that a companion joins, or null. */
-    static @Nullable Container provider(EngineExecutor executor, Task task) {
-        return task.getNetworkTaskId().isEmpty() ? null : executor.find(task.getNetworkTaskId());
+    static @Nullable Container provider(Containers containers, Task task) {
+        return task.getNetworkTaskId().isEmpty()
+                ? null
+                : containers.withLabel(TaskContainer.LABEL_TASK, task.getNetworkTaskId());
     }
 
     /** Returns a running task container in the network namespace of a container, or null. */
-    static @Nullable Container runningCompanion(EngineExecutor executor, Container provider) {
+    static @Nullable Container runningCompanion(Containers containers, Container provider) {
         String mode = CONTAINER + provider.id();
-        return executor.containers()
+        return containers
                 .find(record -> record.getHostConfig().getNetworkMode().equals(mode)
                         && record.getConfig().containsLabels(TaskContainer.LABEL_TASK)
-                        && isRunning(record.getState()));
+                        && hasProcess(record.getState()));
     }
 
     /** Returns the create request with the network options. A companion waits until its provider has a container. */
@@ -94,17 +97,17 @@ final class TaskNetworkMode {
 
     /** Makes a companion wait until its provider runs. */
     static void requireRunning(Task task, @Nullable Container provider) throws TaskFailure {
-        if (isCompanion(task) && !isRunning(provider)) {
+        if (isCompanion(task) && !hasProcess(provider)) {
             throw waiting(task);
         }
     }
 
     /** Returns whether the provider of a started companion has stopped. A job that has completed keeps its result. */
     static boolean isLost(Task task, ContainerState own, @Nullable Container provider) {
-        boolean completed = task.getDesiredState() == TaskState.COMPLETE && !isRunning(own) && own.getExitCode() == 0;
+        boolean completed = task.getDesiredState() == TaskState.COMPLETE && !hasProcess(own) && own.getExitCode() == 0;
         return isCompanion(task)
                 && !completed
-                && (provider == null || !isRunning(provider) || wasRestarted(provider, own));
+                && (provider == null || !hasProcess(provider) || wasRestarted(provider, own));
     }
 
     /** A restart gives the provider a new namespace, and may be over before anybody has seen it stop. */
@@ -134,11 +137,12 @@ final class TaskNetworkMode {
                         + " to start, whose network namespace it joins");
     }
 
-    private static boolean isRunning(@Nullable Container container) {
-        return container != null && isRunning(container.record().getState());
+    private static boolean hasProcess(@Nullable Container container) {
+        return container != null && hasProcess(container.record().getState());
     }
 
-    private static boolean isRunning(ContainerState state) {
+    /** Unlike {@link ContainerStates#isRunning}, false during a restart, which ends the network namespace. */
+    private static boolean hasProcess(ContainerState state) {
         return state.getStatus() == ContainerStatus.RUNNING || state.getStatus() == ContainerStatus.PAUSED;
     }
 }

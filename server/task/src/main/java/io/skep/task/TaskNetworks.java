@@ -43,7 +43,6 @@ import org.slf4j.LoggerFactory;
  */
 final class TaskNetworks {
     private static final Logger LOG = LoggerFactory.getLogger(TaskNetworks.class);
-    private static final String OVERLAY = "overlay";
 
     /** Time for nodes to acknowledge an endpoint change; a busy node may take seconds. */
     private static final int ACKNOWLEDGE_TIMEOUT_MILLIS = 10_000;
@@ -52,7 +51,6 @@ final class TaskNetworks {
     private static final int DRAIN_TIMEOUT_MILLIS = 2000;
 
     private static final int POLL_MILLIS = 50;
-    private static final String PREDEFINED = "com.docker.swarm.predefined";
 
     private final Supplier<Networks> networks;
     private final Supplier<Containers> containers;
@@ -75,25 +73,10 @@ final class TaskNetworks {
         return new TaskIsolator(networks, task);
     }
 
-    /** Whether a network is predefined on every node, such as host. */
-    static boolean isPredefined(Network network) {
-        return "true".equals(network.getSpec().getAnnotations().getLabelsMap().get(PREDEFINED));
-    }
-
-    /** Whether a network uses a supported node-local driver, so that each node creates its own instance. */
-    static boolean isNodeLocal(Network network) {
-        String driver = network.getSpec().getDriverConfig().getName();
-        return !isPredefined(network) && (driver.equals(LocalNetwork.BRIDGE) || LocalNetwork.usesSubInterfaces(driver));
-    }
-
-    static boolean isOverlay(Network network) {
-        return !isPredefined(network) && network.getDriverState().getName().equals(OVERLAY);
-    }
-
     /** Whether container names in this network resolve across nodes. */
     private static boolean hasServiceDiscovery(Network network) {
-        return isOverlay(network)
-                || (isNodeLocal(network)
+        return NetworkKinds.isOverlay(network)
+                || (NetworkKinds.isNodeLocal(network)
                         && LocalNetwork.usesSubInterfaces(
                                 network.getSpec().getDriverConfig().getName()));
     }
@@ -101,7 +84,7 @@ final class TaskNetworks {
     private static List<Network> swarmNetworks(Task task) {
         return task.getNetworksList().stream()
                 .map(NetworkAttachment::getNetwork)
-                .filter(each -> isNodeLocal(each) || isOverlay(each))
+                .filter(each -> NetworkKinds.isNodeLocal(each) || NetworkKinds.isOverlay(each))
                 .toList();
     }
 
@@ -120,7 +103,7 @@ final class TaskNetworks {
     }
 
     private void ensure(Network network) {
-        if (isOverlay(network)) {
+        if (NetworkKinds.isOverlay(network)) {
             networks.get().ensure(OverlayRecords.of(network));
         } else {
             networks.get().ensure(network.getId(), createRequest(network.getSpec()));
@@ -308,8 +291,8 @@ final class TaskNetworks {
             Network network = attachment.getNetwork();
             EndpointSettings endpoint = container.getEndpointsMap().get(name(network));
             if (endpoint == null
-                    ? isOverlay(network) || isNodeLocal(network)
-                    : isOverlay(network) && hasOtherAddress(endpoint, attachment)) {
+                    ? NetworkKinds.isOverlay(network) || NetworkKinds.isNodeLocal(network)
+                    : NetworkKinds.isOverlay(network) && hasOtherAddress(endpoint, attachment)) {
                 names.add(name(network));
             }
         }
@@ -426,7 +409,7 @@ final class TaskNetworks {
         return endpoint != null
                 && (endpoint.getNetworkId().isEmpty() || endpoint.getNetworkId().equals(network.getId()))
                 // Standalone containers attach to an overlay network, and recreate it, each time they start.
-                && (!network.getDriver().equals(OVERLAY)
+                && (!network.getDriver().equals(NetworkKinds.OVERLAY)
                         || container.getConfig().containsLabels(TaskContainer.LABEL_TASK));
     }
 

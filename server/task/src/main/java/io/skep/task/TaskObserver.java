@@ -59,7 +59,7 @@ final class TaskObserver {
      * @param onChange called when the task's status has to be reported again
      */
     TaskObserver(
-            EngineExecutor executor,
+            ObserverContext context,
             Task task,
             Container container,
             StorageWatch storage,
@@ -72,7 +72,7 @@ final class TaskObserver {
         Set<Integer> tcp = TaskPorts.served(task);
         Set<Integer> udp = TaskPorts.published(task, Protocol.UDP);
         this.queues = new QueueWatch(TaskPorts.published(task, Protocol.TCP));
-        this.check = new TaskCheck(executor, container, udp, queues);
+        this.check = new TaskCheck(context, container, udp, queues);
         this.filter = new ReachabilityFilter(report, socket -> socket.getUdp() || tcp.contains(socket.getPort()));
         this.hasClients = !tcp.isEmpty() || !udp.isEmpty();
         ContainerState state = container.record().getState();

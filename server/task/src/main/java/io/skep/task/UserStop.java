@@ -71,14 +71,14 @@ final class UserStop {
                     case USER_STOP_LASTS, UNRECOGNIZED -> true;
                     // The exit is known only to the daemon that has seen it.
                     case USER_STOP_LASTS_UNTIL_RESTART ->
-                        EngineController.isRunning(state)
+                        ContainerStates.isRunning(state)
                                 || container.firstExit().isDone();
                 };
     }
 
     /** Returns whether a client has stopped the container, and may have removed it since. */
     boolean hasHappened(Container container, ContainerState state) {
-        return isRequested(container, state) && !EngineController.isRunning(state);
+        return isRequested(container, state) && !ContainerStates.isRunning(state);
     }
 
     /** Returns whether the task waits for a client to start its container. */
@@ -88,7 +88,7 @@ final class UserStop {
 
     private boolean goesOn(Container container) {
         ContainerState state = container.record().getState();
-        return EngineController.isRunning(state)
+        return ContainerStates.isRunning(state)
                 ? !ended && policy != UserStopPolicy.USER_STOP_ENDS_TASK
                 : awaitsStart(container, state);
     }

@@ -3,7 +3,7 @@ package io.skep.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.label.SkepLabel;
-import io.skep.control.explain.Explainer;
+import io.skep.control.status.explain.Explainer;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;
 import io.skep.wire.CreateNetworkRequest;

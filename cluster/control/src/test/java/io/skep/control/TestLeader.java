@@ -1,14 +1,14 @@
 package io.skep.control;
 
-import io.skep.control.allocator.Allocator;
 import io.skep.control.cluster.NetworkKeyRotator;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.RootCaRotator;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.model.IdSource;
-import io.skep.control.orchestrator.RestartSupervisor;
-import io.skep.control.orchestrator.Slots;
-import io.skep.control.orchestrator.TaskReaper;
+import io.skep.control.network.allocator.Allocator;
+import io.skep.control.service.orchestrator.RestartSupervisor;
+import io.skep.control.service.orchestrator.Slots;
+import io.skep.control.service.orchestrator.TaskReaper;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Transaction;

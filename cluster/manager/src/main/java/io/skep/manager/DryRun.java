@@ -1,6 +1,6 @@
 package io.skep.manager;
 
-import io.skep.control.exposure.ExposureDiff;
+import io.skep.control.network.exposure.ExposureDiff;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Command;

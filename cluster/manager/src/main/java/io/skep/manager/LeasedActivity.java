@@ -1,11 +1,11 @@
 package io.skep.manager;
 
 import io.skep.apitypes.ErrorCode;
-import io.skep.control.activity.Activities;
-import io.skep.control.activity.Activity;
-import io.skep.control.activity.ActivityConflict;
-import io.skep.control.activity.ActivityKind;
-import io.skep.control.activity.ActivityLeases;
+import io.skep.control.data.activity.Activities;
+import io.skep.control.data.activity.Activity;
+import io.skep.control.data.activity.ActivityConflict;
+import io.skep.control.data.activity.ActivityKind;
+import io.skep.control.data.activity.ActivityLeases;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.ClusterState;

@@ -2,10 +2,10 @@ package io.skep.acme;
 
 import io.skep.common.LeaderJob;
 import io.skep.common.LeaderRunner;
-import io.skep.control.certificate.CertificatePlan;
-import io.skep.control.certificate.CertificateSources;
-import io.skep.control.certificate.CertificateStep;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.certificate.CertificatePlan;
+import io.skep.control.network.certificate.CertificateSources;
+import io.skep.control.network.certificate.CertificateStep;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.linux.MemoryTurns;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;

@@ -48,7 +48,7 @@ import io.skep.certs.tls.BulkTuner;
 import io.skep.common.ApiVersion;
 import io.skep.common.NodeConditions;
 import io.skep.common.Timings;
-import io.skep.control.verdict.VerdictCache;
+import io.skep.control.data.verdict.VerdictCache;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ClusterSetting;

@@ -3,7 +3,7 @@ package io.skep.follow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.ControlCharacters;
-import io.skep.control.follow.GitUrl;
+import io.skep.control.deployment.follow.GitUrl;
 import io.skep.linux.AtomicFiles;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;

@@ -1,8 +1,8 @@
 package io.skep.follow;
 
 import io.skep.common.LeaderJob;
-import io.skep.control.follow.FollowStatus;
-import io.skep.control.follow.FollowedStacks;
+import io.skep.control.deployment.follow.FollowStatus;
+import io.skep.control.deployment.follow.FollowedStacks;
 import io.skep.control.model.StackUpdates;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;

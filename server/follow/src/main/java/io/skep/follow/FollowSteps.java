@@ -2,9 +2,9 @@ package io.skep.follow;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.control.follow.FollowedStacks;
-import io.skep.control.follow.GitUrl;
-import io.skep.control.follow.HostedRepository;
+import io.skep.control.deployment.follow.FollowedStacks;
+import io.skep.control.deployment.follow.GitUrl;
+import io.skep.control.deployment.follow.HostedRepository;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.ControlCharacters;
 import io.skep.common.GoDuration;
-import io.skep.control.follow.GitUrl;
-import io.skep.control.follow.HostedRepository;
+import io.skep.control.deployment.follow.GitUrl;
+import io.skep.control.deployment.follow.HostedRepository;
 import io.skep.linux.SearchPath;
 import io.skep.wire.GitSource;
 import java.io.Closeable;

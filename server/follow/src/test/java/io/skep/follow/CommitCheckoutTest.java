@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.control.follow.HostedRepository;
+import io.skep.control.deployment.follow.HostedRepository;
 import io.skep.wire.GitSource;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,8 +4,8 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.control.follow.FollowTransitions;
-import io.skep.control.follow.FollowedStacks;
+import io.skep.control.deployment.follow.FollowTransitions;
+import io.skep.control.deployment.follow.FollowedStacks;
 import io.skep.control.model.CommandException;
 import io.skep.manager.runner.FakeManager;
 import io.skep.store.Kind;

@@ -2,8 +2,8 @@ package io.skep.imageupdate;
 
 import io.skep.common.UpdatedImages;
 import io.skep.common.VersionTag;
-import io.skep.control.image.TagRange;
-import io.skep.control.image.WatchedService;
+import io.skep.control.deployment.image.TagRange;
+import io.skep.control.deployment.image.WatchedService;
 import io.skep.control.model.ProtoTimes;
 import io.skep.image.distribution.RegistryException;
 import io.skep.image.oci.OciPlatform;

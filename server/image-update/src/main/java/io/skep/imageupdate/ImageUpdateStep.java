@@ -1,7 +1,7 @@
 package io.skep.imageupdate;
 
-import io.skep.control.image.ImageUpdatePlan;
-import io.skep.control.image.WatchedService;
+import io.skep.control.deployment.image.ImageUpdatePlan;
+import io.skep.control.deployment.image.WatchedService;
 import io.skep.control.model.CommandException;
 import io.skep.image.distribution.DistributionClient;
 import io.skep.store.ClusterState;

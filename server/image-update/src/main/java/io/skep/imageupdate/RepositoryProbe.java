@@ -2,7 +2,7 @@ package io.skep.imageupdate;
 
 import io.skep.common.ControlCharacters;
 import io.skep.common.UpdatedImages;
-import io.skep.control.image.WatchedService;
+import io.skep.control.deployment.image.WatchedService;
 import io.skep.control.model.ProtoTimes;
 import io.skep.image.distribution.DistributionClient;
 import io.skep.image.distribution.RegistryCredentials;

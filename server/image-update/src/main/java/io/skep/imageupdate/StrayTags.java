@@ -1,7 +1,7 @@
 package io.skep.imageupdate;
 
 import io.skep.common.VersionTag;
-import io.skep.control.image.TagRange;
+import io.skep.control.deployment.image.TagRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.skep.imageupdate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.VersionTag;
-import io.skep.control.image.TagRange;
+import io.skep.control.deployment.image.TagRange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

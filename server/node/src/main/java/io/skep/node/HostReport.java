@@ -2,8 +2,8 @@ package io.skep.node;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.control.explain.ClusterConditions;
 import io.skep.control.model.TaskLimit;
+import io.skep.control.status.explain.ClusterConditions;
 import io.skep.linux.SearchPath;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.ReplicaEncryption;

@@ -1,9 +1,9 @@
 package io.skep.notify;
 
 import io.skep.apitypes.finding.Finding;
-import io.skep.control.explain.FindingCauses;
-import io.skep.control.explain.QuorumStatus;
-import io.skep.control.notification.ProblemTracker;
+import io.skep.control.status.explain.FindingCauses;
+import io.skep.control.status.explain.QuorumStatus;
+import io.skep.control.status.notification.ProblemTracker;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;

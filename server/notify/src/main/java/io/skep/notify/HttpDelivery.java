@@ -1,6 +1,6 @@
 package io.skep.notify;
 
-import io.skep.control.notification.ChatUrls;
+import io.skep.control.status.notification.ChatUrls;
 import io.skep.http.JsonText;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Notification;

@@ -1,7 +1,7 @@
 package io.skep.notify;
 
 import io.skep.common.Times;
-import io.skep.control.notification.ChannelValidation;
+import io.skep.control.status.notification.ChannelValidation;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Notification;
 import jakarta.mail.Address;

@@ -2,8 +2,8 @@ package io.skep.notify;
 
 import io.skep.certs.CredentialException;
 import io.skep.certs.x509.Certificates;
-import io.skep.control.notification.ChannelValidation;
-import io.skep.control.notification.NotificationText;
+import io.skep.control.status.notification.ChannelValidation;
+import io.skep.control.status.notification.NotificationText;
 import io.skep.linux.HostCertificates;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Notification;

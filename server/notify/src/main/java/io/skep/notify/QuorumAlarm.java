@@ -2,12 +2,12 @@ package io.skep.notify;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.Finding.Subject;
-import io.skep.control.explain.ClusterStatus;
-import io.skep.control.explain.FindingCauses;
-import io.skep.control.explain.FindingSubjects;
-import io.skep.control.explain.QuorumStatus;
-import io.skep.control.notification.ObservedProblem;
-import io.skep.control.notification.ProblemTracker;
+import io.skep.control.status.explain.ClusterStatus;
+import io.skep.control.status.explain.FindingCauses;
+import io.skep.control.status.explain.FindingSubjects;
+import io.skep.control.status.explain.QuorumStatus;
+import io.skep.control.status.notification.ObservedProblem;
+import io.skep.control.status.notification.ProblemTracker;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.wire.Node;

@@ -2,7 +2,7 @@ package io.skep.notify;
 
 import static java.time.Duration.ofMinutes;
 
-import io.skep.control.notification.NotificationOutbox;
+import io.skep.control.status.notification.NotificationOutbox;
 import io.skep.manager.runner.FakeManager;
 import io.skep.store.Kind;
 import io.skep.wire.ChannelSettings;

@@ -4,8 +4,8 @@ import static io.skep.notify.ChatServers.CHAT;
 import static io.skep.notify.ChatServers.SECRET;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.control.notification.ChannelValidation;
-import io.skep.control.notification.NotificationText;
+import io.skep.control.status.notification.ChannelValidation;
+import io.skep.control.status.notification.NotificationText;
 import io.skep.linux.HostCertificates;
 import io.skep.store.ClusterState;
 import io.skep.wire.ChannelSettings;

@@ -1,7 +1,7 @@
 package io.skep.task;
 
 import io.skep.backup.restic.Restic;
-import io.skep.control.volume.BackupMounts;
+import io.skep.control.data.mount.BackupMounts;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.volume.SharedDataSwap;

@@ -2,8 +2,8 @@ package io.skep.task;
 
 import io.skep.common.EngineException;
 import io.skep.common.MountLabels;
+import io.skep.control.data.mount.MountData;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.MountData;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.volume.StorageProbe;

@@ -2,10 +2,10 @@ package io.skep.control.access;
 
 import com.google.protobuf.Message;
 import io.skep.common.label.StackLabels;
-import io.skep.control.activity.ActivityKind;
+import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.model.ObjectLabels;
-import io.skep.control.rotation.DataVersion;
-import io.skep.control.rotation.RotationCommands;
+import io.skep.control.service.rotation.DataVersion;
+import io.skep.control.service.rotation.RotationCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.RegistryNames;

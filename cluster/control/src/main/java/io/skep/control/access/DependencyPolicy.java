@@ -1,7 +1,7 @@
 package io.skep.control.access;
 
-import io.skep.control.dependency.Dependency;
-import io.skep.control.dependency.DependencyGraph;
+import io.skep.control.service.dependency.Dependency;
+import io.skep.control.service.dependency.DependencyGraph;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Service;

@@ -1,10 +1,10 @@
 package io.skep.control.access;
 
-import io.skep.control.dependency.Dependency;
-import io.skep.control.dependency.DependencyGraph;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.NetworkModes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.service.dependency.Dependency;
+import io.skep.control.service.dependency.DependencyGraph;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule.Role;
 import io.skep.wire.Annotations;

@@ -1,8 +1,8 @@
 package io.skep.control.access;
 
+import io.skep.control.data.mount.MountData;
+import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.MountData;
-import io.skep.control.volume.NamedMount;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.AccessRule;

@@ -2,11 +2,11 @@ package io.skep.control.access;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.common.network.ProxySyntax;
-import io.skep.control.certificate.KeyHolders;
-import io.skep.control.proxy.ProxyLabels;
-import io.skep.control.proxy.ProxyResolver;
-import io.skep.control.proxy.ProxyRules;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.certificate.KeyHolders;
+import io.skep.control.network.proxy.ProxyLabels;
+import io.skep.control.network.proxy.ProxyResolver;
+import io.skep.control.network.proxy.ProxyRules;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule;
 import io.skep.wire.HostOptions;

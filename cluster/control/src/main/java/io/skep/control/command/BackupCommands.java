@@ -1,5 +1,7 @@
 package io.skep.control.command;
 
+import io.skep.control.data.backup.VolumeJobs;
+import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -8,8 +10,6 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.Rehearsal;
-import io.skep.control.volume.BackupRecords;
-import io.skep.control.volume.VolumeJobs;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;

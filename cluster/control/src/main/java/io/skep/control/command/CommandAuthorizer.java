@@ -1,7 +1,7 @@
 package io.skep.control.command;
 
 import io.skep.control.access.CommandPolicy;
-import io.skep.control.login.DashboardLogins;
+import io.skep.control.access.login.DashboardLogins;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.ClusterState;

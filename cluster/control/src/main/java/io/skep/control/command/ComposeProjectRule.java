@@ -1,11 +1,11 @@
 package io.skep.control.command;
 
 import io.skep.common.ShellWords;
+import io.skep.control.data.mount.MountData;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.volume.MountData;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;

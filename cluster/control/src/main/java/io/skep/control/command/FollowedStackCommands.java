@@ -1,7 +1,7 @@
 package io.skep.control.command;
 
-import io.skep.control.follow.FollowTransitions;
-import io.skep.control.follow.FollowedStacks;
+import io.skep.control.deployment.follow.FollowTransitions;
+import io.skep.control.deployment.follow.FollowedStacks;
 import io.skep.control.model.Lookups;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

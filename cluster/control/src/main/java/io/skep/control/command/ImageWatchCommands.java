@@ -1,17 +1,17 @@
 package io.skep.control.command;
 
 import io.skep.common.UpdatedImages;
-import io.skep.control.image.ImageUpdatePlan;
-import io.skep.control.image.ImageUpdatePolicy;
-import io.skep.control.image.ImageWatches;
-import io.skep.control.image.UpdateOutlook;
-import io.skep.control.image.WatchedService;
+import io.skep.control.deployment.image.ImageUpdatePlan;
+import io.skep.control.deployment.image.ImageUpdatePolicy;
+import io.skep.control.deployment.image.ImageWatches;
+import io.skep.control.deployment.image.UpdateOutlook;
+import io.skep.control.deployment.image.WatchedService;
+import io.skep.control.deployment.update.StackUpdateCommands;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.update.StackUpdateCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

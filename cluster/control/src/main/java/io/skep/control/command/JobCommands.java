@@ -1,12 +1,12 @@
 package io.skep.control.command;
 
-import io.skep.control.job.JobRuns;
-import io.skep.control.job.JobSchedule;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.TaskStates;
+import io.skep.control.service.job.JobRuns;
+import io.skep.control.service.job.JobSchedule;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;

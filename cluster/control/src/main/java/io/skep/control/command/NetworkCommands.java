@@ -1,14 +1,14 @@
 package io.skep.control.command;
 
 import io.skep.common.Subnet;
-import io.skep.control.allocator.FixedAddresses;
-import io.skep.control.allocator.NetworkAllocator;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.network.allocator.FixedAddresses;
+import io.skep.control.network.allocator.NetworkAllocator;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

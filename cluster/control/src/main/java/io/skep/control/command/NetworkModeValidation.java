@@ -2,12 +2,12 @@ package io.skep.control.command;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
-import io.skep.control.dependency.Dependency;
-import io.skep.control.dependency.DependencyGraph;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NetworkModes;
+import io.skep.control.service.dependency.Dependency;
+import io.skep.control.service.dependency.DependencyGraph;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ContainerSpec;

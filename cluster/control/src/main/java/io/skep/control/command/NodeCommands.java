@@ -1,9 +1,11 @@
 package io.skep.control.command;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.control.access.login.LoginUses;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.cluster.NodeRemoval;
-import io.skep.control.login.LoginUses;
+import io.skep.control.data.node.NewerCopies;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
@@ -11,9 +13,7 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.NodeVersions;
 import io.skep.control.model.Nodes;
-import io.skep.control.proxy.ProxyCommands;
-import io.skep.control.volume.VolumeRecords;
-import io.skep.control.volume.node.NewerCopies;
+import io.skep.control.network.proxy.ProxyCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;

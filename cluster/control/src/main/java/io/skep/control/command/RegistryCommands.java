@@ -5,7 +5,7 @@ import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

@@ -1,13 +1,13 @@
 package io.skep.control.command;
 
-import io.skep.control.job.JobRuns;
-import io.skep.control.job.RunProgress;
+import io.skep.control.data.mount.ImageVolumeTargets;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;
-import io.skep.control.oneoff.OneOffCommands;
-import io.skep.control.volume.ImageVolumeTargets;
+import io.skep.control.service.job.JobRuns;
+import io.skep.control.service.job.RunProgress;
+import io.skep.control.service.oneoff.OneOffCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

@@ -1,7 +1,7 @@
 package io.skep.control.command;
 
 import com.google.protobuf.Timestamp;
-import io.skep.control.bind.BindSources;
+import io.skep.control.data.bind.BindSources;
 import io.skep.control.model.CommandResults;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.ProtoTimes;

@@ -2,9 +2,9 @@ package io.skep.control.command;
 
 import com.google.protobuf.Message;
 import io.skep.common.ControlCharacters;
-import io.skep.control.login.DashboardLogins;
-import io.skep.control.login.Person;
-import io.skep.control.login.UserCredential;
+import io.skep.control.access.login.DashboardLogins;
+import io.skep.control.access.login.Person;
+import io.skep.control.access.login.UserCredential;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.store.Kind;

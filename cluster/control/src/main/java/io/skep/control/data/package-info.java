@@ -1,14 +1,9 @@
 /**
- * Remembers which data each mount of a stack has used, and brings its tasks back to that data.
+ * Volumes and host paths, and the operations on them.
  *
- * <ul>
- *   <li>{@link DataRecorder}, {@link DataLedger}, {@link DataPlacement}, {@link DataChecks}: remembers the data of each
- *       mount of a stack, and brings tasks back to it.
- *   <li>{@link HostPathCopies}, {@link HostPathSurvey}, {@link ExpectedPaths}: the disk and files that each host path
- *       must have.
- *   <li>{@link DataChanges}, {@link DataAdvice}: the paths that a deployment takes away from their data, and the
- *       commands that carry it over.
- * </ul>
+ * <p>The package {@code mount} says what a mount holds, {@link DataUsers} who uses that data, and {@code activity}
+ * whether an operation may begin. {@code volume} has the records, which {@code pin} creates. {@code backup},
+ * {@code move}, {@code rename} and {@code replica} are the operations.
  */
 @NullMarked
 package io.skep.control.data;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.common.label.StackLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
-import io.skep.control.explain.Explainer;
+import io.skep.control.status.explain.Explainer;
 import io.skep.store.ClusterState;
 import io.skep.wire.Access;
 import io.skep.wire.AccessRule;

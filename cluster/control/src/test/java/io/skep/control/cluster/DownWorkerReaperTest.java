@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.control.ControlFixtures;
 import io.skep.control.ReplicatedTestState;
-import io.skep.control.balance.BalanceCommands;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.ProtoTimes;
+import io.skep.control.service.balance.BalanceCommands;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;
 import io.skep.wire.Node;

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
-import io.skep.control.explain.ClusterConditions;
 import io.skep.control.model.Nodes;
+import io.skep.control.status.explain.ClusterConditions;
 import io.skep.wire.Command;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;

@@ -12,9 +12,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.ReplicatedTestState;
 import io.skep.control.TestLeader;
-import io.skep.control.allocator.NetworkAllocator;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.network.allocator.NetworkAllocator;
 import io.skep.store.Kind;
 import io.skep.wire.AttachNetwork;
 import io.skep.wire.AttachNetworkRequest;

@@ -1,7 +1,7 @@
 package io.skep.control.model;
 
-import static io.skep.control.volume.replica.ReplicatedCluster.manager;
-import static io.skep.control.volume.replica.ReplicatedCluster.worker;
+import static io.skep.control.data.replica.ReplicatedCluster.manager;
+import static io.skep.control.data.replica.ReplicatedCluster.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.control.ControlFixtures;

@@ -1,12 +1,12 @@
 package io.skep.manager.dispatcher;
 
-import io.skep.control.bind.BindSources;
-import io.skep.control.data.ExpectedPaths;
-import io.skep.control.isolation.StackIsolation;
+import io.skep.control.data.bind.BindSources;
+import io.skep.control.data.ledger.ExpectedPaths;
+import io.skep.control.data.mount.UserStopPolicies;
+import io.skep.control.data.volume.AnonymousVolumes;
+import io.skep.control.deployment.isolation.StackIsolation;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.JudgedTasks;
-import io.skep.control.volume.AnonymousVolumes;
-import io.skep.control.volume.UserStopPolicies;
 import io.skep.store.ClusterState;
 import io.skep.wire.Assignment;
 import io.skep.wire.AssignmentChange;

@@ -5,7 +5,7 @@ import io.skep.common.label.StackLabels;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.store.Kind;

@@ -1,7 +1,7 @@
 package io.skep.manager.dispatcher;
 
-import io.skep.control.certificate.CertificateSources;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.certificate.CertificateSources;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxySettings;

@@ -1,6 +1,6 @@
 package io.skep.manager.dispatcher;
 
-import io.skep.control.data.ClaimedData;
+import io.skep.control.data.ledger.ClaimedData;
 import io.skep.store.Commit;
 import io.skep.store.Store;
 import io.skep.wire.StackClaims;

@@ -2,9 +2,9 @@ package io.skep.manager.dispatcher;
 
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.skep.control.data.ExpectedPaths;
+import io.skep.control.data.ledger.ExpectedPaths;
+import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.model.NodeCapabilities;
-import io.skep.control.volume.node.VolumeOperations;
 import io.skep.manager.rpc.ConnectionLiveness;
 import io.skep.manager.rpc.ManagerEnvironment;
 import io.skep.store.ClusterState;

@@ -1,10 +1,10 @@
 package io.skep.manager.dispatcher;
 
 import io.skep.control.model.TaskStates;
-import io.skep.control.proxy.ProbeLabel;
-import io.skep.control.proxy.ProbeRing;
-import io.skep.control.proxy.RouteProbes;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.proxy.ProbeLabel;
+import io.skep.control.network.proxy.ProbeRing;
+import io.skep.control.network.proxy.RouteProbes;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Event;

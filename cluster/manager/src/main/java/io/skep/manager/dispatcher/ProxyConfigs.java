@@ -1,16 +1,16 @@
 package io.skep.manager.dispatcher;
 
 import io.skep.common.label.StackLabels;
-import io.skep.control.certificate.CertificateSources;
-import io.skep.control.certificate.ServedCertificates;
-import io.skep.control.isolation.StackIsolation;
-import io.skep.control.login.AppLogins;
-import io.skep.control.login.DashboardBackends;
+import io.skep.control.access.login.AppLogins;
+import io.skep.control.access.login.DashboardBackends;
+import io.skep.control.deployment.isolation.StackIsolation;
 import io.skep.control.model.NodeCapabilities;
-import io.skep.control.proxy.HostBackends;
-import io.skep.control.proxy.RouteFeatures;
-import io.skep.control.proxy.RouteProbes;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.certificate.CertificateSources;
+import io.skep.control.network.certificate.ServedCertificates;
+import io.skep.control.network.proxy.HostBackends;
+import io.skep.control.network.proxy.RouteFeatures;
+import io.skep.control.network.proxy.RouteProbes;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.FeatureLevel;

@@ -1,7 +1,7 @@
 package io.skep.manager.dispatcher;
 
 import io.grpc.stub.StreamObserver;
-import io.skep.control.verdict.StandbyTaskSpecs;
+import io.skep.control.data.verdict.StandbyTaskSpecs;
 import io.skep.manager.rpc.RpcCaller;
 import io.skep.store.ClusterState;
 import io.skep.wire.ListStandbyTasksRequest;

@@ -1,7 +1,7 @@
 package io.skep.manager.dispatcher;
 
 import io.grpc.stub.StreamObserver;
-import io.skep.control.volume.SharedVolumeRules;
+import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.manager.leader.CommandRouter;
 import io.skep.manager.rpc.AsyncResponses;
 import io.skep.manager.rpc.RpcCaller;

@@ -3,7 +3,7 @@ package io.skep.manager.relay;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.skep.control.volume.node.VolumeOperations;
+import io.skep.control.data.node.VolumeOperations;
 import io.skep.manager.rpc.AsyncResponses;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;

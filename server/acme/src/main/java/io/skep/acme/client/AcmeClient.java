@@ -11,7 +11,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.x509.Certificates;
 import io.skep.certs.x509.PrivateKeys;
 import io.skep.common.Times;
-import io.skep.control.certificate.AcmeSettingsRules;
+import io.skep.control.network.certificate.AcmeSettingsRules;
 import io.skep.wire.AcmeAccount;
 import io.skep.wire.AcmeOrder;
 import io.skep.wire.AcmeRequest;

@@ -5,7 +5,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.x509.Certificates;
 import io.skep.certs.x509.PrivateKeys;
 import io.skep.common.Times;
-import io.skep.control.certificate.CertificateNames;
+import io.skep.control.network.certificate.CertificateNames;
 import io.skep.wire.ServerCertificate;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;

@@ -5,7 +5,7 @@ import io.skep.api.http.Router;
 import io.skep.api.usage.AvailabilityRunner;
 import io.skep.apitypes.app.AppRoutes;
 import io.skep.control.access.CallerPermissions;
-import io.skep.control.verdict.VerdictCache;
+import io.skep.control.data.verdict.VerdictCache;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import java.util.function.Supplier;

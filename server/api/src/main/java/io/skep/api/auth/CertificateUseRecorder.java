@@ -1,6 +1,6 @@
 package io.skep.api.auth;
 
-import io.skep.control.login.CertificateUses;
+import io.skep.control.access.login.CertificateUses;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.SwarmNode;

@@ -3,7 +3,7 @@ package io.skep.api.backend;
 import io.skep.api.http.ApiException;
 import io.skep.api.http.Requester;
 import io.skep.apitypes.ErrorCode;
-import io.skep.control.activity.Activity;
+import io.skep.control.data.activity.Activity;
 import io.skep.control.model.CommandException;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;

@@ -1,8 +1,8 @@
 package io.skep.api.backend;
 
 import io.skep.api.http.ApiException;
-import io.skep.control.explain.Explainer;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.status.explain.Explainer;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import io.skep.wire.Task;

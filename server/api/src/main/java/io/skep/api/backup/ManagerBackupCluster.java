@@ -3,7 +3,7 @@ package io.skep.api.backup;
 import io.skep.api.backend.ActivityTurns;
 import io.skep.backup.file.StateBackup;
 import io.skep.backup.run.BackupCluster;
-import io.skep.control.activity.Activity;
+import io.skep.control.data.activity.Activity;
 import io.skep.engine.Engine;
 import io.skep.image.RegistryStore;
 import io.skep.manager.ClusterAccess;

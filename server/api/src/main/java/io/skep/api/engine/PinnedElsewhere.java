@@ -2,7 +2,7 @@ package io.skep.api.engine;
 
 import io.skep.api.backend.ClusterProvider;
 import io.skep.common.ShellWords;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
 import io.skep.manager.ClusterAccess;

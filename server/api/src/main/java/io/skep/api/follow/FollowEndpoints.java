@@ -13,7 +13,7 @@ import io.skep.apitypes.follow.FollowedStackDetails;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.Identifiers;
-import io.skep.control.follow.FollowedStacks;
+import io.skep.control.deployment.follow.FollowedStacks;
 import io.skep.control.model.Lookups;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;

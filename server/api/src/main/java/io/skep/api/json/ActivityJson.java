@@ -1,10 +1,10 @@
 package io.skep.api.json;
 
 import io.skep.apitypes.volume.DataOperation;
-import io.skep.control.activity.Activities;
-import io.skep.control.activity.Activity;
-import io.skep.control.activity.ActivityConflict;
-import io.skep.control.activity.ActivityKind;
+import io.skep.control.data.activity.Activities;
+import io.skep.control.data.activity.Activity;
+import io.skep.control.data.activity.ActivityConflict;
+import io.skep.control.data.activity.ActivityKind;
 import io.skep.store.ClusterState;
 import java.util.Comparator;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.skep.api.json;
 
 import io.skep.api.http.ApiException;
 import io.skep.apitypes.access.RoleGrant;
-import io.skep.control.login.DashboardLogins;
+import io.skep.control.access.login.DashboardLogins;
 import io.skep.wire.AccessRule;
 import io.skep.wire.AccessRule.Role;
 import java.util.Locale;

@@ -2,8 +2,8 @@ package io.skep.api.login;
 
 import com.google.protobuf.ByteString;
 import io.skep.api.http.ApiException;
-import io.skep.control.login.DashboardLogins;
-import io.skep.control.login.DashboardSite;
+import io.skep.control.access.login.DashboardLogins;
+import io.skep.control.access.login.DashboardSite;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.wire.AccessRule;

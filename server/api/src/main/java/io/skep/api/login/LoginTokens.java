@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.skep.certs.Identifiers;
 import io.skep.common.Digests;
-import io.skep.control.login.DashboardSite;
+import io.skep.control.access.login.DashboardSite;
 import java.security.SecureRandom;
 import java.util.Base64;
 

@@ -8,7 +8,7 @@ import io.skep.api.http.JsonIn;
 import io.skep.apitypes.dashboard.PasskeyAssertion;
 import io.skep.apitypes.dashboard.PasskeyRegistration;
 import io.skep.common.Digests;
-import io.skep.control.login.DashboardSite;
+import io.skep.control.access.login.DashboardSite;
 import io.skep.wire.Passkey;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;

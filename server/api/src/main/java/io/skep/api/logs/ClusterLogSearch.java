@@ -3,7 +3,7 @@ package io.skep.api.logs;
 import io.skep.api.backend.ParallelCalls;
 import io.skep.api.http.ApiException;
 import io.skep.common.Times;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.engine.log.LogFilter;
 import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;

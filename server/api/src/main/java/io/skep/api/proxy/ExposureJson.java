@@ -1,11 +1,11 @@
 package io.skep.api.proxy;
 
 import io.skep.apitypes.proxy.ExposureEntry;
-import io.skep.control.exposure.AdmittedUsers;
-import io.skep.control.exposure.Audience;
-import io.skep.control.exposure.Entrance;
-import io.skep.control.exposure.Exposure;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.exposure.AdmittedUsers;
+import io.skep.control.network.exposure.Audience;
+import io.skep.control.network.exposure.Entrance;
+import io.skep.control.network.exposure.Exposure;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import java.util.List;
 import java.util.stream.Stream;

@@ -3,7 +3,7 @@ package io.skep.api.proxy;
 import io.skep.apitypes.proxy.DeviceRoute;
 import io.skep.apitypes.proxy.ProxyChange;
 import io.skep.apitypes.proxy.TunnelSettings;
-import io.skep.control.proxy.PassedIdentity;
+import io.skep.control.network.proxy.PassedIdentity;
 import io.skep.wire.ExternalRoute;
 import io.skep.wire.ProxyOptions;
 import io.skep.wire.ProxyTunnel;

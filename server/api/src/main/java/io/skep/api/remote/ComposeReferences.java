@@ -4,7 +4,7 @@ import io.skep.api.backend.ObjectLookup;
 import io.skep.api.engine.ContainerList;
 import io.skep.api.http.ApiException;
 import io.skep.common.ComposeNames;
-import io.skep.control.volume.UserStopPolicies;
+import io.skep.control.data.mount.UserStopPolicies;
 import io.skep.engine.Engine;
 import io.skep.store.ClusterState;
 import io.skep.wire.TaskState;

@@ -16,7 +16,7 @@ import io.skep.apitypes.service.OneOffReport;
 import io.skep.apitypes.service.OneOffRequest;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.control.model.CommandException;
-import io.skep.control.oneoff.OneOffCommands;
+import io.skep.control.service.oneoff.OneOffCommands;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.ChangeOneOffTask;

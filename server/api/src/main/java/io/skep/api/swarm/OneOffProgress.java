@@ -5,7 +5,7 @@ import io.skep.apitypes.finding.WaitingReason;
 import io.skep.apitypes.service.OneOffReport;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
-import io.skep.control.oneoff.OneOffSupervisor;
+import io.skep.control.service.oneoff.OneOffSupervisor;
 import io.skep.store.ClusterState;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;

@@ -9,7 +9,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.EnumNames;
 import io.skep.api.json.TaskJson;
-import io.skep.control.orchestrator.TaskFreshness;
+import io.skep.control.service.orchestrator.TaskFreshness;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.wire.Service;

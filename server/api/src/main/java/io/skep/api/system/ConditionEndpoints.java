@@ -7,7 +7,7 @@ import io.skep.apitypes.status.ConditionList;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.ControlCharacters;
 import io.skep.common.NodeCondition;
-import io.skep.control.explain.ClusterConditions;
+import io.skep.control.status.explain.ClusterConditions;
 import io.skep.manager.ClusterAccess;
 import io.skep.node.ConditionReports;
 import io.skep.node.SwarmNode;

@@ -6,7 +6,7 @@ import static io.skep.api.usage.AvailabilitySpans.hasOutage;
 import static io.skep.api.usage.AvailabilitySpans.length;
 import static io.skep.api.usage.AvailabilitySpans.sum;
 
-import io.skep.control.explain.AppObservations;
+import io.skep.control.status.explain.AppObservations;
 import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySpan.State;
 import java.util.ArrayList;

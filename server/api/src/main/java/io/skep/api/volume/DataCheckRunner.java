@@ -2,9 +2,9 @@ package io.skep.api.volume;
 
 import io.skep.common.LeaderJob;
 import io.skep.common.LeaderRunner;
-import io.skep.control.data.DataChecks;
-import io.skep.control.data.HostPathSurvey;
-import io.skep.control.volume.DataRecords;
+import io.skep.control.data.DataRecords;
+import io.skep.control.data.ledger.DataChecks;
+import io.skep.control.data.ledger.HostPathSurvey;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;

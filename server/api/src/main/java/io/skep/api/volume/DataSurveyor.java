@@ -1,7 +1,7 @@
 package io.skep.api.volume;
 
 import io.skep.api.volume.NodeVolumes.Inventory;
-import io.skep.control.volume.DataRecords;
+import io.skep.control.data.DataRecords;
 import io.skep.manager.ClusterAccess;
 import io.skep.wire.LocalVolume;
 import io.skep.wire.Node;

@@ -1,6 +1,6 @@
 package io.skep.api.volume;
 
-import io.skep.control.data.HostPathSurvey;
+import io.skep.control.data.ledger.HostPathSurvey;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;

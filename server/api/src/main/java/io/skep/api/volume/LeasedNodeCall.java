@@ -1,8 +1,8 @@
 package io.skep.api.volume;
 
 import io.skep.api.http.ApiException;
-import io.skep.control.activity.Activities;
-import io.skep.control.activity.ActivityLeases;
+import io.skep.control.data.activity.Activities;
+import io.skep.control.data.activity.ActivityLeases;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
 import io.skep.store.ClusterState;

@@ -8,7 +8,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.common.EngineException;
-import io.skep.control.data.DataPlace;
+import io.skep.control.data.ledger.DataPlace;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.HostPath;

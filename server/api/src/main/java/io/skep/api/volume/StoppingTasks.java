@@ -1,8 +1,8 @@
 package io.skep.api.volume;
 
 import io.skep.common.MountLabels;
+import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.NamedMount;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import io.skep.wire.Task;

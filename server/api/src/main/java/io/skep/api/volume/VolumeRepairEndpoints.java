@@ -6,7 +6,7 @@ import io.skep.api.http.Router;
 import io.skep.apitypes.volume.RepairDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.common.Times;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaPair;

@@ -10,7 +10,7 @@ import io.skep.apitypes.usage.AppAvailability.State;
 import io.skep.common.Times;
 import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;
-import io.skep.control.verdict.VerdictCache;
+import io.skep.control.data.verdict.VerdictCache;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

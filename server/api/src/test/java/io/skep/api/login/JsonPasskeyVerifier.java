@@ -5,7 +5,7 @@ import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.dashboard.SessionCalls;
 import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.common.JsonView;
-import io.skep.control.login.DashboardSite;
+import io.skep.control.access.login.DashboardSite;
 import io.skep.wire.Passkey;
 import java.io.UncheckedIOException;
 

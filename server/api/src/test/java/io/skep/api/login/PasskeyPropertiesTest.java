@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.skep.api.http.ApiException;
 import io.skep.api.http.JsonIn;
-import io.skep.control.login.DashboardSite;
+import io.skep.control.access.login.DashboardSite;
 import io.skep.property.Between;
 import io.skep.property.From;
 import io.skep.property.Generator;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.api.http.JsonIn;
 import io.skep.certs.x509.PrivateKeys;
-import io.skep.control.login.DashboardSite;
+import io.skep.control.access.login.DashboardSite;
 import io.skep.wire.Passkey;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;

@@ -18,7 +18,7 @@ import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.control.command.NotificationCommands;
-import io.skep.control.notification.NotificationText;
+import io.skep.control.status.notification.NotificationText;
 import io.skep.linux.HostCertificates;
 import io.skep.notify.NotificationSender;
 import io.skep.store.FeatureLevel;

@@ -1,7 +1,7 @@
 package io.skep.backup.run;
 
 import io.skep.backup.file.StateBackup;
-import io.skep.control.activity.Activity;
+import io.skep.control.data.activity.Activity;
 import io.skep.store.ClusterState;
 import io.skep.store.view.StackFileTree;
 import io.skep.wire.UpdateBackups;

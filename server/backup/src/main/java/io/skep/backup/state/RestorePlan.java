@@ -4,7 +4,7 @@ import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.BackupContents.Item;
 import io.skep.backup.file.StateBackup;
 import io.skep.common.HumanDuration;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;

@@ -1,11 +1,11 @@
 package io.skep.backup.state;
 
-import io.skep.control.certificate.CertificateSources;
-import io.skep.control.follow.FollowTransitions;
-import io.skep.control.follow.FollowedStacks;
-import io.skep.control.image.WatchedService;
-import io.skep.control.job.JobSchedule;
+import io.skep.control.deployment.follow.FollowTransitions;
+import io.skep.control.deployment.follow.FollowedStacks;
+import io.skep.control.deployment.image.WatchedService;
 import io.skep.control.model.Lookups;
+import io.skep.control.network.certificate.CertificateSources;
+import io.skep.control.service.job.JobSchedule;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;

@@ -1,10 +1,10 @@
 package io.skep.backup.run;
 
 import io.skep.backup.file.StateBackup;
-import io.skep.control.activity.Activities;
-import io.skep.control.activity.Activity;
+import io.skep.control.data.activity.Activities;
+import io.skep.control.data.activity.Activity;
+import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.model.Lookups;
-import io.skep.control.volume.BackupRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.Transaction;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.backup.run.BackupStatus;
 import io.skep.control.command.FeatureGate;
-import io.skep.control.explain.RehearsalFindings;
-import io.skep.control.job.JobRuns;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Rehearsal;
+import io.skep.control.service.job.JobRuns;
+import io.skep.control.status.explain.RehearsalFindings;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;

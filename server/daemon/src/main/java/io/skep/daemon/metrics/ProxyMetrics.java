@@ -1,10 +1,10 @@
 package io.skep.daemon.metrics;
 
 import io.skep.common.Times;
-import io.skep.control.certificate.CertificateNeed;
-import io.skep.control.certificate.CertificateSources;
-import io.skep.control.certificate.KeyHolders;
-import io.skep.control.proxy.RouteTable;
+import io.skep.control.network.certificate.CertificateNeed;
+import io.skep.control.network.certificate.CertificateSources;
+import io.skep.control.network.certificate.KeyHolders;
+import io.skep.control.network.proxy.RouteTable;
 import io.skep.proxy.RouteCounters;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;

@@ -1,7 +1,7 @@
 package io.skep.daemon.metrics;
 
 import io.skep.control.model.TaskStates;
-import io.skep.control.orchestrator.SlotKey;
+import io.skep.control.service.orchestrator.SlotKey;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.Commit;
 import io.skep.store.Event;

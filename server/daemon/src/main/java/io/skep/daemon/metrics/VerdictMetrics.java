@@ -2,8 +2,8 @@ package io.skep.daemon.metrics;
 
 import io.skep.apitypes.balance.AppVerdict;
 import io.skep.apitypes.json.JsonEnums;
-import io.skep.control.verdict.ClusterApp;
-import io.skep.control.verdict.Verdicts;
+import io.skep.control.data.verdict.ClusterApp;
+import io.skep.control.data.verdict.Verdicts;
 import io.skep.store.ClusterState;
 import io.skep.wire.Service;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.skep.e2e.storage;
 
-import io.skep.control.activity.ActivityKind;
-import io.skep.control.activity.ConflictTable;
+import io.skep.control.data.activity.ActivityKind;
+import io.skep.control.data.activity.ConflictTable;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;

@@ -1,6 +1,6 @@
 package io.skep.e2e.storage;
 
-import io.skep.control.activity.ActivityKind;
+import io.skep.control.data.activity.ActivityKind;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

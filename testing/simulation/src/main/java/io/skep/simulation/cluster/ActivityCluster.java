@@ -2,10 +2,10 @@ package io.skep.simulation.cluster;
 
 import com.google.protobuf.TextFormat;
 import io.skep.control.ControlLoop;
+import io.skep.control.data.node.VolumeOperations;
+import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.volume.Replicas;
-import io.skep.control.volume.node.VolumeOperations;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;

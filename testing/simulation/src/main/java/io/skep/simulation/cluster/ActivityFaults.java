@@ -1,7 +1,7 @@
 package io.skep.simulation.cluster;
 
-import io.skep.control.volume.Replicas;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.data.volume.Replicas;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.simulation.cluster.ActivityCluster.Host;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.store.Kind;

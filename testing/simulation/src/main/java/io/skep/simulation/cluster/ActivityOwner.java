@@ -1,13 +1,13 @@
 package io.skep.simulation.cluster;
 
-import io.skep.control.activity.Activities;
-import io.skep.control.activity.Activity;
-import io.skep.control.activity.ActivityKind;
-import io.skep.control.activity.ActivityLeases;
+import io.skep.control.data.activity.Activities;
+import io.skep.control.data.activity.Activity;
+import io.skep.control.data.activity.ActivityKind;
+import io.skep.control.data.activity.ActivityLeases;
+import io.skep.control.data.backup.VolumeJobs;
+import io.skep.control.data.volume.PeriodicCopies;
+import io.skep.control.data.volume.Replicas;
 import io.skep.control.model.StackUpdates;
-import io.skep.control.volume.PeriodicCopies;
-import io.skep.control.volume.Replicas;
-import io.skep.control.volume.VolumeJobs;
 import io.skep.simulation.invariants.AcknowledgedWrites;
 import io.skep.simulation.invariants.ActivityRules;
 import io.skep.simulation.workload.SpecGenerator;

@@ -2,12 +2,12 @@ package io.skep.simulation.cluster;
 
 import io.skep.apitypes.balance.LossForecast;
 import io.skep.apitypes.balance.LossForecast.AppOutcome;
-import io.skep.control.activity.Activities;
-import io.skep.control.activity.Activity;
-import io.skep.control.activity.ActivityKind;
-import io.skep.control.verdict.LossPreview;
-import io.skep.control.volume.Replicas;
-import io.skep.control.volume.replica.ReplicaStatus;
+import io.skep.control.data.activity.Activities;
+import io.skep.control.data.activity.Activity;
+import io.skep.control.data.activity.ActivityKind;
+import io.skep.control.data.replica.ReplicaStatus;
+import io.skep.control.data.verdict.LossPreview;
+import io.skep.control.data.volume.Replicas;
 import io.skep.simulation.cluster.ActivityStack.Layout;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;

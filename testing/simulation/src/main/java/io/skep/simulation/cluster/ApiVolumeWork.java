@@ -1,6 +1,6 @@
 package io.skep.simulation.cluster;
 
-import io.skep.control.volume.Replicas;
+import io.skep.control.data.volume.Replicas;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.invariants.AcknowledgedWrites;
 import io.skep.wire.Command;

@@ -1,7 +1,7 @@
 package io.skep.simulation.cluster;
 
-import io.skep.control.follow.FollowTransitions;
-import io.skep.control.follow.FollowedStacks;
+import io.skep.control.deployment.follow.FollowTransitions;
+import io.skep.control.deployment.follow.FollowedStacks;
 import io.skep.control.model.CommandException;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;

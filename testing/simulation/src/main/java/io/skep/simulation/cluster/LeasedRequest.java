@@ -1,6 +1,6 @@
 package io.skep.simulation.cluster;
 
-import io.skep.control.activity.Activity;
+import io.skep.control.data.activity.Activity;
 import io.skep.wire.ActivityLease;
 import io.skep.wire.ChangeActivity;
 import io.skep.wire.Command;

@@ -1,9 +1,9 @@
 package io.skep.simulation.cluster;
 
 import io.skep.control.command.NotificationCommands;
-import io.skep.control.notification.NotificationOutbox;
-import io.skep.control.notification.ObservedProblem;
-import io.skep.control.notification.ProblemTracker;
+import io.skep.control.status.notification.NotificationOutbox;
+import io.skep.control.status.notification.ObservedProblem;
+import io.skep.control.status.notification.ProblemTracker;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
 import io.skep.store.Transaction;

@@ -1,9 +1,9 @@
 package io.skep.simulation.cluster;
 
 import io.skep.common.Times;
-import io.skep.control.certificate.CertificatePlan;
-import io.skep.control.certificate.CertificateStep;
-import io.skep.control.certificate.ProxyCertificateCommands;
+import io.skep.control.network.certificate.CertificatePlan;
+import io.skep.control.network.certificate.CertificateStep;
+import io.skep.control.network.certificate.ProxyCertificateCommands;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;

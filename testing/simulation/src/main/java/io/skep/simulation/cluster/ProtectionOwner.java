@@ -1,9 +1,9 @@
 package io.skep.simulation.cluster;
 
-import io.skep.control.volume.PeriodicCopies;
-import io.skep.control.volume.ProtectedMounts;
-import io.skep.control.volume.Replicas;
-import io.skep.control.volume.replica.PeriodicStatus;
+import io.skep.control.data.mount.ProtectedMounts;
+import io.skep.control.data.replica.PeriodicStatus;
+import io.skep.control.data.volume.PeriodicCopies;
+import io.skep.control.data.volume.Replicas;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;

@@ -1,8 +1,8 @@
 package io.skep.simulation.cluster;
 
+import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
-import io.skep.control.volume.node.VolumeOperations;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
 import io.skep.wire.Command;

@@ -1,9 +1,9 @@
 package io.skep.simulation.cluster;
 
 import io.skep.control.ControlLoop;
+import io.skep.control.data.node.VolumeOperations;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.ProtoTimes;
-import io.skep.control.volume.node.VolumeOperations;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;

@@ -3,7 +3,7 @@ package io.skep.simulation.cluster;
 import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
-import io.skep.control.volume.DataRecords;
+import io.skep.control.data.DataRecords;
 import io.skep.simulation.workload.Action;
 import io.skep.simulation.workload.SpecGenerator;
 import io.skep.simulation.workload.VolumeWorkload;

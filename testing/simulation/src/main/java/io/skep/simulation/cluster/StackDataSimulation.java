@@ -1,7 +1,7 @@
 package io.skep.simulation.cluster;
 
-import io.skep.control.volume.VolumeJobs;
-import io.skep.control.volume.VolumeRecords;
+import io.skep.control.data.backup.VolumeJobs;
+import io.skep.control.data.volume.VolumeRecords;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.simulation.invariants.PendingTaskCheck;

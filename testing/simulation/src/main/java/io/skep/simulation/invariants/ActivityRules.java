@@ -1,8 +1,8 @@
 package io.skep.simulation.invariants;
 
-import io.skep.control.activity.Activities;
-import io.skep.control.activity.Activity;
-import io.skep.control.activity.ActivityKind;
+import io.skep.control.data.activity.Activities;
+import io.skep.control.data.activity.Activity;
+import io.skep.control.data.activity.ActivityKind;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;

@@ -3,7 +3,7 @@ package io.skep.simulation.invariants;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import io.skep.control.volume.PeriodicCopies;
+import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.Trace;
 import io.skep.simulation.environment.ViolationRecorder;

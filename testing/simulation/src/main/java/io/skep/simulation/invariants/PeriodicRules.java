@@ -1,6 +1,6 @@
 package io.skep.simulation.invariants;
 
-import io.skep.control.volume.PeriodicCopies;
+import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.ClusterState;

@@ -1,6 +1,6 @@
 package io.skep.simulation.invariants;
 
-import io.skep.control.orchestrator.TaskFreshness;
+import io.skep.control.service.orchestrator.TaskFreshness;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.store.Commit;
 import io.skep.store.Event;

@@ -154,7 +154,7 @@ record PlantedBug(String name, String rule, String source, String right, String 
                     "volume records",
                     "control/NodeLiveness",
                     "transaction.put(Kind.TASK, orphaned(task, now, \"the task's node was down for too long\"));",
-                    "transaction.put(Kind.TASK, orphaned(task, now, \"\")); for (var volume : transaction.state().volumes().values()) { if (volume.getNodeId().equals(nodeId)) { transaction.put(Kind.VOLUME, io.skep.control.volume.VolumeRecords.released(transaction.state(), volume, now)); } }"),
+                    "transaction.put(Kind.TASK, orphaned(task, now, \"\")); for (var volume : transaction.state().volumes().values()) { if (volume.getNodeId().equals(nodeId)) { transaction.put(Kind.VOLUME, io.skep.control.data.volume.VolumeRecords.released(transaction.state(), volume, now)); } }"),
             new PlantedBug(
                     "a restore starts during a move",
                     "one operation at a time",

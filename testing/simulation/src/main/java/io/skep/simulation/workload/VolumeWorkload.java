@@ -2,7 +2,7 @@ package io.skep.simulation.workload;
 
 import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
-import io.skep.control.volume.NamedMount;
+import io.skep.control.data.mount.NamedMount;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;

@@ -2,7 +2,7 @@ package io.skep.simulation.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.control.activity.ActivityKind;
+import io.skep.control.data.activity.ActivityKind;
 import io.skep.simulation.cluster.ActivityOwner.Pair;
 import io.skep.simulation.cluster.ActivityStack.Layout;
 import io.skep.simulation.environment.Trace;

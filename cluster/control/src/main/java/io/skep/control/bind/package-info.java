@@ -1,9 +1,0 @@
-/**
- * Places tasks on the nodes that have the sources of their bind mounts, and creates a source that no node has.
- *
- * <p>Start with {@link BindLocator} and {@link BindPlacement}.
- */
-@NullMarked
-package io.skep.control.bind;
-
-import org.jspecify.annotations.NullMarked;

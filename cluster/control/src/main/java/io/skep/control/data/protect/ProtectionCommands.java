@@ -1,0 +1,159 @@
+package io.skep.control.data.protect;
+
+import io.skep.common.label.SkepLabel;
+import io.skep.control.data.mount.ProtectedMounts;
+import io.skep.control.model.CommandException;
+import io.skep.control.model.CommandResults;
+import io.skep.control.model.IdSource;
+import io.skep.control.model.Lookups;
+import io.skep.control.model.StackUpdates;
+import io.skep.store.ClusterState;
+import io.skep.store.Kind;
+import io.skep.store.Transaction;
+import io.skep.wire.ChangeStackProtection;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.CommandResult;
+import io.skep.wire.DataMeasurement;
+import io.skep.wire.ProtectionSettings;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.StackProtection;
+import io.skep.wire.UpdateVolume;
+import io.skep.wire.VolumeRecord;
+import java.util.TreeMap;
+
+/** The commands that change a stack's protection, directly or through a label. */
+public final class ProtectionCommands {
+    private final IdSource ids;
+
+    public ProtectionCommands(IdSource ids) {
+        this.ids = ids;
+    }
+
+    public CommandResult execute(Transaction transaction, Command command) {
+        ChangeStackProtection change = command.getChangeStackProtection();
+        String stack = change.getStack();
+        switch (change.getChangeCase()) {
+            case ENABLE -> enable(transaction, stack, change.getEnable());
+            case DISABLE ->
+                store(
+                        transaction,
+                        stack,
+                        require(transaction.state(), stack).toBuilder()
+                                .clearSettings()
+                                .build());
+            case MEASURED ->
+                new TreeMap<>(change.getMeasured().getVolumesMap())
+                        .forEach((name, data) -> measured(transaction, name, data));
+            case CONVERT ->
+                PathConversion.of(
+                                transaction.state(), stack, change.getConvert().getHostPath())
+                        .complete(transaction, change.getConvert(), command.getActivityId(), ids);
+            case CHANGE_NOT_SET -> throw Lookups.invalidArgument();
+        }
+        return CommandResults.ofId(stack);
+    }
+
+    /**
+     * Returns a stack's choice.
+     *
+     * @throws CommandException if it has neither that nor a service
+     */
+    public static StackProtection require(ClusterState state, String stack) {
+        if (!ProtectedMounts.isProtected(state, stack)
+                && StackUpdates.services(state, stack).isEmpty()) {
+            throw new CommandException(
+                    CommandException.Code.NOT_FOUND, "no such stack: " + stack + "; see \"skep stack ls\"");
+        }
+        return ProtectedMounts.choice(state, stack);
+    }
+
+    /** Repeating the command retries what has failed, and covers the volumes again that a command had left out. */
+    private static void enable(Transaction transaction, String stack, ProtectionSettings settings) {
+        ClusterState state = transaction.state();
+        ProtectionOptions.check(state, settings);
+        store(
+                transaction,
+                stack,
+                require(state, stack).toBuilder().setSettings(settings).build());
+        for (VolumeRecord volume : state.volumes().values()) {
+            if (volume.getProtection().getStack().equals(stack)) {
+                VolumeRecord.Builder next = volume.toBuilder();
+                next.getProtectionBuilder().clearOverridden().clearRequested();
+                if (volume.hasReplication()) {
+                    next.getReplicationBuilder().clearError().clearFailedAt();
+                }
+                transaction.put(Kind.VOLUME, next.build());
+            }
+        }
+    }
+
+    private static void measured(Transaction transaction, String name, DataMeasurement data) {
+        VolumeRecord volume = transaction.state().volumes().get(name);
+        if (volume != null && volume.getProtection().getUnmeasured()) {
+            transaction.put(
+                    Kind.VOLUME,
+                    volume.toBuilder()
+                            .setProtection(volume.getProtection().toBuilder()
+                                    .clearUnmeasured()
+                                    .setMeasurement(data))
+                            .build());
+        }
+    }
+
+    /**
+     * Applies a new value of {@link SkepLabel#PROTECT}. A missing label changes nothing, because the docker CLI and
+     * older clients leave it out.
+     *
+     * @param before the default instance for a new service
+     */
+    public static void followLabel(Transaction transaction, ServiceSpec before, ServiceSpec after) {
+        String key = SkepLabel.PROTECT.key();
+        String value = after.getAnnotations().getLabelsMap().get(key);
+        if (value == null || value.equals(before.getAnnotations().getLabelsMap().get(key))) {
+            return;
+        }
+        ProtectionSettings settings = ProtectionOptions.ofLabel(value);
+        String stack = StackUpdates.stackOf(after.getAnnotations());
+        if (!value.equals(ProtectedMounts.choice(transaction.state(), stack).getLabel())) {
+            // With one node, the standby may have yet to join.
+            if (settings != null && transaction.state().nodes().size() > 1) {
+                ProtectionOptions.check(transaction.state(), settings);
+            }
+            StackProtection.Builder choice = StackProtection.newBuilder().setLabel(value);
+            store(transaction, stack, (settings == null ? choice : choice.setSettings(settings)).build());
+        }
+    }
+
+    /** Lets a command for one volume's replication win over its stack's protection. */
+    public static void followCommand(Transaction transaction, UpdateVolume change) {
+        VolumeRecord volume = transaction.state().volumes().get(change.getName());
+        if (volume != null
+                && !volume.getProtection().getStack().isEmpty()
+                && (change.hasReplicate()
+                        || change.getPeriodic().hasEnable()
+                        || change.getPeriodic().hasDisable())) {
+            transaction.put(
+                    Kind.VOLUME,
+                    volume.toBuilder()
+                            .setProtection(volume.getProtection().toBuilder()
+                                    .setOverridden(true)
+                                    .clearMethod()
+                                    .clearReason()
+                                    .clearUnmeasured())
+                            .build());
+        }
+    }
+
+    static void store(Transaction transaction, String stack, StackProtection choice) {
+        if (!choice.equals(ProtectedMounts.choice(transaction.state(), stack))) {
+            Cluster.Builder cluster = Lookups.requireCluster(transaction.state()).toBuilder();
+            transaction.put(
+                    Kind.CLUSTER,
+                    (choice.equals(StackProtection.getDefaultInstance())
+                                    ? cluster.removeStackProtections(stack)
+                                    : cluster.putStackProtections(stack, choice))
+                            .build());
+        }
+    }
+}

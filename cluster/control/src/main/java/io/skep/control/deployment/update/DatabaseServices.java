@@ -1,0 +1,52 @@
+package io.skep.control.deployment.update;
+
+import io.skep.common.UpdatedImages;
+import io.skep.control.model.TaskSockets;
+import io.skep.store.ClusterState;
+import io.skep.wire.ContainerSpec;
+import io.skep.wire.ListeningSocket;
+import io.skep.wire.Service;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Recognizes a database server, whose data its clients may migrate. Any one sign suffices, because an owner may have
+ * built the image, or changed the port or the directory.
+ */
+final class DatabaseServices {
+    /** A word in the last part of an image's name, as in {@code bitnami/postgresql-repmgr}. */
+    private static final Pattern PRODUCT = Pattern.compile("postgres(ql)?|postgis|pgvecto|pgvector|timescaledb|spilo"
+            + "|mysql|mariadb|percona|mssql|mongo(db)?|ferretdb|redis|valkey|keydb|dragonfly|couchdb|couchbase"
+            + "|cassandra|scylla|cockroach|clickhouse|influxdb|elasticsearch|opensearch|meilisearch|neo4j|rethinkdb"
+            + "|surrealdb|qdrant");
+
+    private static final Set<Integer> PORTS =
+            Set.of(1433, 1521, 3050, 3306, 5432, 5984, 6379, 7687, 9042, 26257, 27017, 28015);
+
+    private static final Pattern DATA_DIRECTORY =
+            Pattern.compile("(/var/lib/(postgresql|pgsql|mysql|mongodb|redis)|/var/opt/mssql|/data/db)(/.*)?");
+
+    private DatabaseServices() {}
+
+    static boolean isDatabase(ClusterState state, Service service) {
+        ContainerSpec container = service.getSpec().getTask().getContainer();
+        return hasProductName(container.getImage())
+                || container.getMountsList().stream()
+                        .anyMatch(mount ->
+                                DATA_DIRECTORY.matcher(mount.getTarget()).matches())
+                || state.tasksOfService(service.getId()).stream()
+                        .flatMap(task -> Stream.ofNullable(TaskSockets.of(task)))
+                        .flatMap(sockets -> sockets.reachable().stream())
+                        .map(ListeningSocket::getPort)
+                        .anyMatch(PORTS::contains);
+    }
+
+    private static boolean hasProductName(String image) {
+        String repository = UpdatedImages.repository(image);
+        return Arrays.stream(
+                        repository.substring(repository.lastIndexOf('/') + 1).split("[-_.]", -1))
+                .anyMatch(PRODUCT.asMatchPredicate());
+    }
+}

@@ -1,0 +1,217 @@
+package io.skep.control.network.exposure;
+
+import io.skep.apitypes.stack.ExposureChange;
+import io.skep.common.Subnet;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.model.BoundPorts;
+import io.skep.control.model.CommandException;
+import io.skep.control.network.exposure.Entrance.Owner;
+import io.skep.control.network.proxy.ProxyResolver;
+import io.skep.control.network.proxy.RouteTable;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.ProxySettings;
+import io.skep.wire.Service;
+import io.skep.wire.ServiceSpec;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The effect of a change on the {@link Exposure}. A service that is down, or a proxy that is off, is compared as it
+ * will be once it runs again, because nothing would remember the restriction by then.
+ */
+public final class ExposureDiff {
+    private static final int LINES_MAX = 20;
+    private static final int LINE_LENGTH_MAX = 1000;
+
+    private final ProxySettings oldSettings;
+    private final ProxySettings newSettings;
+    private final Set<String> changed = new TreeSet<>();
+    private final Exposure before;
+    private final Exposure after;
+
+    /** Compares two states, in time that grows with the number of all services. */
+    public static ExposureDiff between(ClusterState before, ClusterState after) {
+        Set<String> names = Stream.of(before, after)
+                .flatMap(state -> state.services().values().stream())
+                .map(DisplayFormat::serviceName)
+                .collect(Collectors.toSet());
+        return new ExposureDiff(
+                after, RouteTable.settings(before), names, before.services()::byName, after.services()::byName);
+    }
+
+    /** Compares two versions of some services. The state supplies the networks, the settings and the other routes. */
+    public static ExposureDiff ofServices(
+            ClusterState state,
+            Collection<String> names,
+            Function<String, @Nullable Service> before,
+            Function<String, @Nullable Service> after) {
+        return new ExposureDiff(state, RouteTable.settings(state), names, before, after);
+    }
+
+    /** Returns false if no change between such specs can widen access. */
+    public static boolean concerns(ServiceSpec spec) {
+        return spec.getAnnotations().containsLabels(SkepLabel.PROXY_HOST.key())
+                || !BoundPorts.of(spec.getTask()).isEmpty();
+    }
+
+    private ExposureDiff(
+            ClusterState state,
+            ProxySettings oldSettings,
+            Collection<String> names,
+            Function<String, @Nullable Service> oldVersions,
+            Function<String, @Nullable Service> newVersions) {
+        this.oldSettings = oldSettings;
+        this.newSettings = RouteTable.settings(state);
+        List<Service> old = new ArrayList<>();
+        List<Service> next = new ArrayList<>();
+        for (String name : new TreeSet<>(names)) {
+            Service was = oldVersions.apply(name);
+            Service now = newVersions.apply(name);
+            if (!Objects.equals(was, now)) {
+                changed.add(name);
+                boolean wakes = was != null
+                        && now != null
+                        && was.getDown()
+                        && !was.getSpec().equals(now.getSpec());
+                Stream.ofNullable(was).forEach(service -> old.add(comparable(state, service, wakes)));
+                Stream.ofNullable(now).forEach(service -> next.add(comparable(state, service, wakes)));
+            }
+        }
+        if (!oldSettings.equals(newSettings)
+                || Stream.concat(old.stream(), next.stream())
+                        .anyMatch(service -> service.getSpec().hasProxy())) {
+            for (Service other : state.services().values()) {
+                if (other.getSpec().hasProxy() && !changed.contains(DisplayFormat.serviceName(other))) {
+                    old.add(other);
+                    next.add(other);
+                }
+            }
+        }
+        before = new Exposure(
+                state,
+                oldSettings.toBuilder().setEnabled(wasStarted(oldSettings)).build(),
+                old);
+        after = new Exposure(
+                state,
+                newSettings.toBuilder().setEnabled(wasStarted(newSettings)).build(),
+                next);
+    }
+
+    private static boolean wasStarted(ProxySettings settings) {
+        return settings.getHttpsPort() != 0;
+    }
+
+    /** The endpoint is left out, because the allocator has yet to see the new spec. */
+    private static Service comparable(ClusterState state, Service service, boolean wakes) {
+        Service.Builder result = service.toBuilder().clearEndpoint().setDown(service.getDown() && !wakes);
+        if (!RouteTable.settings(state).getEnabled() && ProxyResolver.isInactive(service.getSpec())) {
+            try {
+                result.setSpec(ProxyResolver.withRoutes(state, service.getSpec()));
+            } catch (CommandException _) {
+                // Invalid labels never become a route.
+            }
+        }
+        return result.build();
+    }
+
+    /** Returns the entrances of the changed services that differ. */
+    public List<ExposureChange> changes() {
+        List<ExposureChange> changes = new ArrayList<>();
+        for (String name : changed) {
+            Map<String, String> old = audiences(before, name);
+            Map<String, String> next = audiences(after, name);
+            Stream.concat(old.keySet().stream(), next.keySet().stream())
+                    .distinct()
+                    .sorted()
+                    .map(address -> new ExposureChange(
+                            name, address, old.getOrDefault(address, ""), next.getOrDefault(address, "")))
+                    .filter(change -> !change.before().equals(change.after()))
+                    .forEach(changes::add);
+        }
+        return changes;
+    }
+
+    private static Map<String, String> audiences(Exposure exposure, String service) {
+        Map<String, String> audiences = new TreeMap<>();
+        exposure.entrancesOf(Owner.service(service))
+                .forEach(entrance ->
+                        audiences.put(entrance.address(), entrance.audience().text()));
+        return audiences;
+    }
+
+    /** Returns the changes as a bounded number of lines. */
+    public List<String> summary() {
+        return bounded(changes().stream()
+                .map(change -> change.address() + " of " + change.service() + ": "
+                        + (change.before().isEmpty() ? "closed" : change.before()) + " -> "
+                        + (change.after().isEmpty() ? "closed" : change.after())));
+    }
+
+    /** Returns a bounded number of lines about the restrictions that the change weakens. */
+    public List<String> warnings() {
+        return bounded(Stream.of(
+                        newPublicLogin(), newLanSubnets(), widenings().stream().map(Widening::text))
+                .flatMap(lines -> lines));
+    }
+
+    List<Widening> widenings() {
+        return Widening.between(before, after);
+    }
+
+    Exposure after() {
+        return after;
+    }
+
+    private Stream<String> newPublicLogin() {
+        boolean wasPrivate = !oldSettings.getDashboardHost().isEmpty()
+                && !oldSettings.getDashboardPublic()
+                && !oldSettings.getLoginPublic();
+        return wasPrivate && newSettings.getLoginPublic() && !newSettings.getDashboardPublic()
+                ? Stream.of("the login page of " + newSettings.getDashboardHost()
+                        + " opens to the internet; it was restricted to the LAN")
+                : Stream.empty();
+    }
+
+    private Stream<String> newLanSubnets() {
+        List<Subnet> known =
+                oldSettings.getLanSubnetsList().stream().map(Subnet::parse).toList();
+        String added = newSettings.getLanSubnetsList().stream()
+                .map(Subnet::parse)
+                .filter(subnet ->
+                        !DirectEntrances.isPrivate(subnet) && known.stream().noneMatch(old -> old.contains(subnet)))
+                .map(Subnet::toString)
+                .collect(Collectors.joining(", "));
+        return before.entrances().stream()
+                .filter(entrance -> !added.isEmpty()
+                        && entrance.isRoute()
+                        && !entrance.audience().lan().equals(entrance.audience().internet()))
+                .map(entrance -> entrance.address() + " opens to "
+                        + entrance.audience().lan().text() + " in " + added + "; it was restricted to "
+                        + entrance.audience().text());
+    }
+
+    static List<String> bounded(Stream<String> lines) {
+        List<String> all = lines.toList();
+        return Stream.concat(
+                        all.stream()
+                                .limit(LINES_MAX)
+                                .map(line -> line.length() > LINE_LENGTH_MAX
+                                        ? line.substring(0, LINE_LENGTH_MAX) + "..."
+                                        : line),
+                        all.size() > LINES_MAX
+                                ? Stream.of("and " + (all.size() - LINES_MAX) + " more addresses")
+                                : Stream.empty())
+                .toList();
+    }
+}

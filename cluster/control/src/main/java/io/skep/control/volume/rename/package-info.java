@@ -1,9 +1,0 @@
-/**
- * Renames of volumes.
- *
- * <p>Start with {@link VolumeRenames} and {@link OldNameReaper}.
- */
-@NullMarked
-package io.skep.control.volume.rename;
-
-import org.jspecify.annotations.NullMarked;

@@ -56,7 +56,7 @@ import io.skep.proxy.NodeProxy;
 import io.skep.proxy.RequestLog;
 import io.skep.proxy.RouteCounters;
 import io.skep.task.EngineExecutor;
-import io.skep.task.TaskNode;
+import io.skep.task.container.TaskNode;
 import io.skep.wire.Platform;
 import java.io.IOException;
 import java.nio.file.Path;

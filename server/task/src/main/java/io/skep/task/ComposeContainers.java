@@ -4,6 +4,7 @@ import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.task.container.TaskContainer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -7,6 +7,7 @@ import io.skep.common.Times;
 import io.skep.engine.container.Container;
 import io.skep.engine.log.LogLine;
 import io.skep.engine.log.LogOptions;
+import io.skep.task.container.ContainerStates;
 import io.skep.wire.LogAttr;
 import io.skep.wire.LogContext;
 import io.skep.wire.LogMessage;

@@ -6,6 +6,8 @@ import io.skep.engine.container.Container;
 import io.skep.engine.container.TaskLink;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
+import io.skep.task.container.ContainerStates;
+import io.skep.task.container.TaskTrees;
 import io.skep.wire.UserStopPolicy;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;

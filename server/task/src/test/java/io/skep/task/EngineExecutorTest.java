@@ -20,6 +20,13 @@ import io.skep.engine.record.ContainerStatus;
 import io.skep.image.ImageProgress;
 import io.skep.network.Networks;
 import io.skep.network.kernel.NetworkNamespace;
+import io.skep.task.container.TaskContainerTest;
+import io.skep.task.container.TaskNode;
+import io.skep.task.container.TaskTrees;
+import io.skep.task.data.backup.EngineVolumeJobs;
+import io.skep.task.image.TaskImages;
+import io.skep.task.observer.QueueWatch;
+import io.skep.task.observer.TaskCheck;
 import io.skep.wire.Annotations;
 import io.skep.wire.BrokenStep;
 import io.skep.wire.ConfigReference;
@@ -352,7 +359,7 @@ final class EngineExecutorTest {
         worker.assign(task.toBuilder(), TaskState.RUNNING);
         until(TaskState.RUNNING);
         Container container = engine.containers().require("web.3.one");
-        TaskCheck check = new TaskCheck(worker.executor, container, Set.of(), new QueueWatch(Set.of()));
+        TaskCheck check = new TaskCheck(worker.executor.observerContext(), container, Set.of(), new QueueWatch(Set.of()));
         assertThat(brokenSteps(check, task)).isEmpty();
 
         try (var _ = worker.jobs.pauses().pause(List.of(container))) {

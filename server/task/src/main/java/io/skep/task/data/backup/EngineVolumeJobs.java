@@ -1,0 +1,79 @@
+package io.skep.task.data.backup;
+
+import io.skep.agent.exec.VolumeOperator;
+import io.skep.backup.restic.ResticDirectories;
+import io.skep.engine.container.Container;
+import io.skep.engine.container.Containers;
+import io.skep.engine.container.Execs;
+import io.skep.engine.container.VolumeUsers;
+import io.skep.engine.volume.Volumes;
+import io.skep.engine.volume.WriterFreezer;
+import io.skep.task.container.TaskVolumes;
+import io.skep.task.data.worker.BackupPauses;
+import io.skep.task.data.worker.VolumeWorker;
+import io.skep.wire.VolumeOperation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates the workers that back up and restore this node's volumes. */
+public final class EngineVolumeJobs {
+    private static final Logger LOG = LoggerFactory.getLogger(EngineVolumeJobs.class);
+
+    private final Supplier<Containers> containers;
+    private final Supplier<Volumes> volumes;
+    private final Supplier<Execs> execs;
+    private final ResticDirectories directories;
+    private final BackupPauses pauses;
+
+    /** Serializes uploads: backups with slow dump commands overlap, and a small host has memory for only one restic. */
+    private final Lock uploads = new ReentrantLock(true);
+
+    /** Also unpauses the containers that a killed daemon left paused, without waiting for a manager. */
+    public EngineVolumeJobs(
+            Supplier<Containers> containers,
+            Supplier<Volumes> volumes,
+            Supplier<Execs> execs,
+            Path dataRoot,
+            Path execRoot) {
+        this.containers = containers;
+        this.volumes = volumes;
+        this.execs = execs;
+        this.directories = ResticDirectories.of(dataRoot, execRoot);
+        this.pauses = new BackupPauses(
+                containers, execRoot.resolve("paused-for-backup"), id -> WriterFreezer.hasExpired(execRoot, id));
+        Thread.ofVirtual().name("backup-recovery").start(this::recover);
+    }
+
+    private void recover() {
+        try {
+            pauses.recover();
+        } catch (IOException e) {
+            LOG.error("backup: failed to find the containers that were paused for a backup: {}", e.getMessage());
+        }
+    }
+
+    public BackupPauses pauses() {
+        return pauses;
+    }
+
+    public VolumeWorker worker(VolumeOperation operation, VolumeOperator.Context context, TaskVolumes claims) {
+        return new VolumeJobWorker(operation, context, directories, job(operation, claims));
+    }
+
+    private VolumeJobWorker.Job job(VolumeOperation operation, TaskVolumes claims) {
+        if (!operation.getJob().getJob().getRestore()) {
+            return new VolumeSaver(containers, volumes, execs, claims, pauses, uploads);
+        }
+        return operation.getVolumes(0).getHostPath().isEmpty()
+                ? new VolumeRestorer(volumes, () -> new VolumeUsers(containers.get(), volumes.get()), claims)
+                : new BindRestorer(() -> containers.get().all().stream()
+                        .map(Container::record)
+                        .filter(VolumeUsers::isRunning)
+                        .toList());
+    }
+}

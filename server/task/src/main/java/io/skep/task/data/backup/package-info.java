@@ -1,0 +1,9 @@
+/**
+ * Backs up and restores volumes and host paths.
+ *
+ * <p>Start with {@link EngineVolumeJobs}, {@link VolumeSaver} and {@link VolumeRestorer}.
+ */
+@NullMarked
+package io.skep.task.data.backup;
+
+import org.jspecify.annotations.NullMarked;

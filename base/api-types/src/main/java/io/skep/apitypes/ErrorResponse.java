@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.json.JsonName;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;

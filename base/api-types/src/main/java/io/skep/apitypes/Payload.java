@@ -2,7 +2,7 @@ package io.skep.apitypes;
 
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.json.JsonMismatchException;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 
 /**
  * The body of a request or a response, which Java sees as a {@code T}.

@@ -11,7 +11,7 @@ import io.skep.apitypes.json.JsonName;
 import io.skep.apitypes.json.OmitEmpty;
 import io.skep.apitypes.json.Unsigned;
 import io.skep.apitypes.json.WriteNull;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

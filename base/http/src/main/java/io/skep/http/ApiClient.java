@@ -3,7 +3,7 @@ package io.skep.http;
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.ErrorResponse;
 import io.skep.apitypes.RouteCall;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.skep.http;
 
-import io.skep.common.JsonView;
-import io.skep.common.Subnet;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.network.Subnet;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package io.skep.http;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.volume.MountLabels;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

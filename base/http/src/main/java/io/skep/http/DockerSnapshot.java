@@ -1,7 +1,7 @@
 package io.skep.http;
 
 import io.skep.common.ApiVersion;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.skep.http;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package io.skep.yaml;
 
-import io.skep.common.EditDistance;
+import io.skep.common.text.EditDistance;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -103,7 +103,7 @@ public sealed interface YamlValue {
         throw wrongType(what, "a mapping of KEY: VALUE");
     }
 
-    /** Converts the value to the types of {@link io.skep.common.JsonTree}. */
+    /** Converts the value to the types of {@link io.skep.common.json.JsonTree}. */
     default @Nullable Object toJson() {
         return switch (this) {
             case Scalar _ when isNull() -> null;

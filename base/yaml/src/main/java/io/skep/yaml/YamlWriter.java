@@ -1,6 +1,6 @@
 package io.skep.yaml;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.skep.cli;
 
-import io.skep.common.EditDistance;
+import io.skep.common.text.EditDistance;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

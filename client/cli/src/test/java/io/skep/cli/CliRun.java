@@ -1,7 +1,7 @@
 package io.skep.cli;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -6,7 +6,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.api.PinnedCertificate;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.http.SocketEngineConnection;
 import java.io.BufferedReader;

@@ -12,7 +12,7 @@ import io.skep.apitypes.dashboard.SessionReference;
 import io.skep.apitypes.dashboard.StartedSession;
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.json.JsonMismatchException;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;

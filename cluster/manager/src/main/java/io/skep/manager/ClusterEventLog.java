@@ -1,6 +1,6 @@
 package io.skep.manager;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.store.Commit;
 import io.skep.store.Consensus.Leadership;
 import io.skep.store.Consensus.Member;

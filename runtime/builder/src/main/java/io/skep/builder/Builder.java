@@ -17,7 +17,7 @@ import io.skep.builder.plan.BuildStep;
 import io.skep.builder.plan.Planner;
 import io.skep.common.Digests;
 import io.skep.common.EngineException;
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.common.label.SkepLabel;
 import io.skep.engine.container.ProcessOutput;
 import io.skep.engine.file.ConfinedRoot;

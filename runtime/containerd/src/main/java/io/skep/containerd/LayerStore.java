@@ -5,7 +5,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.skep.common.Digests;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.containerd.diff.ApplyRequest;
 import io.skep.containerd.diff.DiffRequest;
 import io.skep.containerd.snapshots.CommitSnapshotRequest;

@@ -1,6 +1,6 @@
 package io.skep.engine;
 
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.engine.runtime.CgroupControllers;
 import java.util.List;
 import java.util.Map;

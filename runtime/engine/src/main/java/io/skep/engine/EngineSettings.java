@@ -1,6 +1,6 @@
 package io.skep.engine;
 
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.common.network.NetworkSettings;
 import io.skep.engine.record.HostConfig;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.NodeConditions;
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.common.network.NetworkSettings;
 import io.skep.containerd.Tar;
 import io.skep.engine.container.Container;

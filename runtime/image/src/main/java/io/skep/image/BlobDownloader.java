@@ -1,6 +1,6 @@
 package io.skep.image;
 
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.Lease;
 import io.skep.image.distribution.RegistryException;

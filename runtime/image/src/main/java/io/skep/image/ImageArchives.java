@@ -1,7 +1,7 @@
 package io.skep.image;
 
 import io.skep.common.EngineException;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;

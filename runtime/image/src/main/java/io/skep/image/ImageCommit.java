@@ -1,8 +1,8 @@
 package io.skep.image;
 
 import io.skep.common.EngineException;
-import io.skep.common.EnvironmentVariables;
-import io.skep.common.MediaTypes;
+import io.skep.common.container.EnvironmentVariables;
+import io.skep.common.image.MediaTypes;
 import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;
 import io.skep.engine.record.Config;

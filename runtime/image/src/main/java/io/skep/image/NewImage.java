@@ -1,6 +1,6 @@
 package io.skep.image;
 
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageDocument;
 import io.skep.image.oci.OciJson;

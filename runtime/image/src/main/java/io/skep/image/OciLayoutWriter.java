@@ -1,7 +1,7 @@
 package io.skep.image;
 
 import com.google.common.io.CountingOutputStream;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.containerd.ContentStore;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageDocument;

@@ -3,8 +3,8 @@ package io.skep.image;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.Digests;
-import io.skep.common.RegistrySettings;
 import io.skep.common.Timings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.containerd.ContainerdFixture;
 import io.skep.containerd.LayerStore;
 import io.skep.containerd.Lease;

@@ -1,7 +1,7 @@
 package io.skep.image;
 
 import io.skep.common.Digests;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.containerd.Tar;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.ImageDocument;

@@ -1,7 +1,7 @@
 package io.skep.network;
 
-import io.skep.common.Subnet;
 import io.skep.common.network.NetworkSettings;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.NetworkIpam;
 import io.skep.engine.record.NetworkIpamConfig;
 import io.skep.engine.record.NetworkRecord;

@@ -1,7 +1,7 @@
 package io.skep.network;
 
-import io.skep.common.Subnet;
 import io.skep.common.network.NetworkSettings.Forwarding;
+import io.skep.common.network.Subnet;
 import io.skep.linux.SearchPath;
 import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.Firewall;

@@ -1,7 +1,7 @@
 package io.skep.network;
 
 import io.skep.common.EngineException;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.Sandbox;
 import io.skep.engine.record.SandboxEndpoint;

@@ -1,8 +1,8 @@
 package io.skep.network;
 
 import io.skep.common.EngineException;
-import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.NetworkIpamConfig;
 import io.skep.engine.record.NetworkMember;
 import io.skep.engine.record.NetworkRecord;

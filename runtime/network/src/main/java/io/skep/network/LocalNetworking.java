@@ -2,7 +2,7 @@ package io.skep.network;
 
 import io.skep.common.EngineException;
 import io.skep.common.NodeCondition;
-import io.skep.common.OciMount;
+import io.skep.common.container.OciMount;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.EndpointSettings;
 import io.skep.engine.record.PortBindings;

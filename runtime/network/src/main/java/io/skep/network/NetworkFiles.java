@@ -1,8 +1,8 @@
 package io.skep.network;
 
-import io.skep.common.OciMount;
-import io.skep.common.Subnet;
+import io.skep.common.container.OciMount;
 import io.skep.common.network.NetworkSettings;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;

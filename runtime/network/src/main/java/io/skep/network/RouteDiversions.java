@@ -1,7 +1,7 @@
 package io.skep.network;
 
 import io.skep.common.NodeCondition;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkInventory;

@@ -1,6 +1,6 @@
 package io.skep.network;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.SandboxEndpoint;
 import io.skep.network.dns.EmbeddedDnsServer;
 import io.skep.network.kernel.Bridges;

@@ -1,8 +1,8 @@
 package io.skep.network;
 
 import io.skep.common.EngineException;
-import io.skep.common.Subnet;
 import io.skep.common.network.NetworkSettings;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.Bridges;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.skep.network;
 
-import io.skep.common.ComposeNames;
+import io.skep.common.container.ComposeNames;
 import java.util.Map;
 import java.util.Set;
 

@@ -6,8 +6,8 @@ import static io.skep.network.TestHosts.sh;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.Subnet;
 import io.skep.common.network.NetworkSettings;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.gossip.Gossip;
 import io.skep.network.kernel.NetworkNamespace;

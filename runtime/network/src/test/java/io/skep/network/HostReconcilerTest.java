@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.common.Subnet;
 import io.skep.common.network.NetworkSettings;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.HostConfig;

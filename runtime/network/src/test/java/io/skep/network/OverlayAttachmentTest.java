@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.EngineEvent;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.EndpointIpamConfig;

@@ -4,7 +4,7 @@ import static io.skep.network.TestHosts.sh;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.HostConfig;

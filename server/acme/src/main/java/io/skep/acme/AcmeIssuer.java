@@ -1,8 +1,8 @@
 package io.skep.acme;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.ControlCharacters;
-import io.skep.common.HostAndPort;
+import io.skep.common.network.HostAndPort;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.network.certificate.CertificateNeed;

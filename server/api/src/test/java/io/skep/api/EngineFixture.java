@@ -4,7 +4,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslProvider;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.common.NodeConditions;
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.common.network.NetworkSettings;
 import io.skep.engine.Engine;
 import io.skep.engine.EngineSettings;

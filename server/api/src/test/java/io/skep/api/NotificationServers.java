@@ -1,6 +1,6 @@
 package io.skep.api;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

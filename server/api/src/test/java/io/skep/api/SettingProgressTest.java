@@ -12,7 +12,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.api.system.SettingProgressEndpoints;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.control.model.Lookups;
 import io.skep.node.ClusterSetting;
 import io.skep.node.SettingChecks;

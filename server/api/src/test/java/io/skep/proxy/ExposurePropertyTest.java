@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.Digests;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.network.exposure.Audience;
 import io.skep.control.network.exposure.Entrance;
 import io.skep.control.network.exposure.Exposure;

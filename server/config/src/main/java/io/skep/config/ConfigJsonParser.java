@@ -1,6 +1,6 @@
 package io.skep.config;
 
-import io.skep.common.JsonParser;
+import io.skep.common.json.JsonParser;
 import io.skep.config.ConfigJson.Position;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

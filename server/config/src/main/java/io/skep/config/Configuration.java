@@ -1,9 +1,9 @@
 package io.skep.config;
 
-import io.skep.common.HostAndPort;
-import io.skep.common.RegistrySettings;
-import io.skep.common.Subnet;
+import io.skep.common.image.RegistrySettings;
+import io.skep.common.network.HostAndPort;
 import io.skep.common.network.NetworkSettings;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.HostConfig;
 import io.skep.wire.GenericResource;
 import java.nio.file.Path;

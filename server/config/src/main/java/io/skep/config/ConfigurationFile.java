@@ -1,8 +1,8 @@
 package io.skep.config;
 
 import io.skep.certs.TextDecoder;
-import io.skep.common.ByteSizes;
-import io.skep.common.EditDistance;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.text.EditDistance;
 import io.skep.config.ConfigJson.Position;
 import java.io.IOException;
 import java.io.InputStream;

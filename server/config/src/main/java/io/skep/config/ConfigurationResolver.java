@@ -1,11 +1,11 @@
 package io.skep.config;
 
 import io.skep.common.ApiVersion;
-import io.skep.common.ByteSizes;
-import io.skep.common.HostAndPort;
-import io.skep.common.RegistrySettings;
-import io.skep.common.Subnet;
+import io.skep.common.image.RegistrySettings;
+import io.skep.common.network.HostAndPort;
 import io.skep.common.network.NetworkSettings;
+import io.skep.common.network.Subnet;
+import io.skep.common.text.ByteSizes;
 import io.skep.config.Configuration.LogFormat;
 import io.skep.config.Configuration.LogLevel;
 import io.skep.config.Configuration.TlsMode;

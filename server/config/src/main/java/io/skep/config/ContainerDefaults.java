@@ -1,7 +1,7 @@
 package io.skep.config;
 
-import io.skep.common.ByteSizes;
 import io.skep.common.EngineException;
+import io.skep.common.text.ByteSizes;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.LogConfig;

@@ -1,6 +1,6 @@
 package io.skep.config;
 
-import io.skep.common.EditDistance;
+import io.skep.common.text.EditDistance;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.skep.config;
 
-import io.skep.common.HostAndPort;
+import io.skep.common.network.HostAndPort;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.regex.Pattern;

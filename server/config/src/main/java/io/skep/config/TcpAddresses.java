@@ -1,6 +1,6 @@
 package io.skep.config;
 
-import io.skep.common.HostAndPort;
+import io.skep.common.network.HostAndPort;
 import java.net.URI;
 
 /** Parses the TCP addresses in the configuration, whose hosts must be valid host names or IP addresses. */

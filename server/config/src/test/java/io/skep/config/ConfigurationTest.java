@@ -3,10 +3,10 @@ package io.skep.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.HostAndPort;
-import io.skep.common.RegistrySettings;
-import io.skep.common.Subnet;
+import io.skep.common.image.RegistrySettings;
+import io.skep.common.network.HostAndPort;
 import io.skep.common.network.NetworkSettings;
+import io.skep.common.network.Subnet;
 import io.skep.config.Configuration.LogFormat;
 import io.skep.config.Configuration.LogLevel;
 import io.skep.config.Configuration.TlsMode;

@@ -1,7 +1,7 @@
 package io.skep.daemon;
 
 import io.skep.common.EngineException;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.cluster.GossipAnnouncements;
 import io.skep.control.cluster.GossipPresence;
 import io.skep.control.model.CommandException;

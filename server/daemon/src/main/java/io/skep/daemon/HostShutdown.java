@@ -1,7 +1,7 @@
 package io.skep.daemon;
 
 import io.skep.common.EngineException;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.floating.ConnectionHold;
 import io.skep.node.NodeRunner;
 import io.skep.proxy.NodeProxy;

@@ -1,6 +1,6 @@
 package io.skep.daemon;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.config.Configuration;
 import io.skep.config.Configuration.LogFormat;
 import io.skep.config.Configuration.LogLevel;

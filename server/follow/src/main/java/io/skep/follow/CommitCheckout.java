@@ -2,7 +2,7 @@ package io.skep.follow;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.deployment.follow.GitUrl;
 import io.skep.linux.AtomicFiles;
 import java.io.BufferedInputStream;

@@ -3,7 +3,7 @@ package io.skep.follow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.ChildJvm;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import io.skep.linux.MemoryTurns;
 import io.skep.linux.OomScores;

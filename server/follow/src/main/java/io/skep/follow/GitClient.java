@@ -2,8 +2,8 @@ package io.skep.follow;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.GoDuration;
+import io.skep.common.text.ControlCharacters;
+import io.skep.common.text.GoDuration;
 import io.skep.control.deployment.follow.GitUrl;
 import io.skep.control.deployment.follow.HostedRepository;
 import io.skep.linux.SearchPath;

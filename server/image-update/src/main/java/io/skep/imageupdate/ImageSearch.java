@@ -1,7 +1,7 @@
 package io.skep.imageupdate;
 
-import io.skep.common.UpdatedImages;
-import io.skep.common.VersionTag;
+import io.skep.common.image.UpdatedImages;
+import io.skep.common.image.VersionTag;
 import io.skep.control.deployment.image.TagRange;
 import io.skep.control.deployment.image.WatchedService;
 import io.skep.control.model.ProtoTimes;

@@ -2,7 +2,7 @@ package io.skep.imageupdate;
 
 import io.skep.common.LeaderJob;
 import io.skep.common.LeaderRunner;
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.image.distribution.DistributionClient;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;

@@ -1,7 +1,7 @@
 package io.skep.imageupdate;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.deployment.image.WatchedService;
 import io.skep.control.model.ProtoTimes;
 import io.skep.image.distribution.DistributionClient;

@@ -1,6 +1,6 @@
 package io.skep.imageupdate;
 
-import io.skep.common.ImageVolumeChange;
+import io.skep.common.volume.ImageVolumeChange;
 import io.skep.image.distribution.RegistryException;
 import io.skep.image.distribution.Repository;
 import io.skep.image.oci.ContentDescriptor;

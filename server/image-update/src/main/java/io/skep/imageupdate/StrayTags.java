@@ -1,6 +1,6 @@
 package io.skep.imageupdate;
 
-import io.skep.common.VersionTag;
+import io.skep.common.image.VersionTag;
 import io.skep.control.deployment.image.TagRange;
 import java.io.IOException;
 import java.time.Duration;

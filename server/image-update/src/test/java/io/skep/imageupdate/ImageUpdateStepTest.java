@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Message;
 import io.skep.apitypes.finding.Finding;
-import io.skep.common.DurationText;
-import io.skep.common.RegistrySettings;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.RegistrySettings;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.DurationText;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.command.CommandHandler;
 import io.skep.control.deployment.image.UpdateOutlook;

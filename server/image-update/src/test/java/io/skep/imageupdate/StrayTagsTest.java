@@ -2,7 +2,7 @@ package io.skep.imageupdate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.VersionTag;
+import io.skep.common.image.VersionTag;
 import io.skep.control.deployment.image.TagRange;
 import java.time.Duration;
 import java.util.ArrayList;

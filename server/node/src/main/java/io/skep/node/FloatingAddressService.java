@@ -2,7 +2,7 @@ package io.skep.node;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.manager.Manager;
 import io.skep.network.floating.AddressCandidate;

@@ -1,8 +1,8 @@
 package io.skep.node;
 
 import io.skep.certs.PrivateFiles;
-import io.skep.common.Subnet;
 import io.skep.common.network.FloatingAddressSyntax;
+import io.skep.common.network.Subnet;
 import io.skep.store.ClusterState;
 import io.skep.wire.Cluster;
 import io.skep.wire.Node;

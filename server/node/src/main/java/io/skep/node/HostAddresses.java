@@ -1,6 +1,6 @@
 package io.skep.node;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.skep.node;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.linux.AtomicFiles;
 import io.skep.network.NetworkFiles;
 import io.skep.network.dns.UpstreamSources;

@@ -1,6 +1,6 @@
 package io.skep.node;
 
-import io.skep.common.HostAndPort;
+import io.skep.common.network.HostAndPort;
 import io.skep.network.kernel.Netlink;
 import io.skep.node.SwarmException.Kind;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.swarm.NodeCredentialStore;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.linux.AtomicFiles;
 import io.skep.wire.Peer;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.skep.notify;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -3,7 +3,7 @@ package io.skep.notify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.linux.HostCertificates;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Notification;

@@ -3,7 +3,7 @@ package io.skep.proxy;
 import io.skep.certs.PrivateFiles;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.SearchPath;
 import io.skep.network.dns.LanClients;

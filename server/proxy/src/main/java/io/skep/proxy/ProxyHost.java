@@ -1,6 +1,6 @@
 package io.skep.proxy;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.linux.HostCertificates;
 import io.skep.wire.BackendTls;
 import java.io.IOException;

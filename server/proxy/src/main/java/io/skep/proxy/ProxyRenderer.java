@@ -1,7 +1,7 @@
 package io.skep.proxy;
 
-import io.skep.common.Subnet;
 import io.skep.common.network.ProxySyntax;
+import io.skep.common.network.Subnet;
 import io.skep.network.service.ProxyBackend;
 import io.skep.wire.DashboardBackend;
 import io.skep.wire.ProxyConfig;

@@ -1,7 +1,7 @@
 package io.skep.proxy;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.log.LogLine;
 import io.skep.wire.ProxyConfig;

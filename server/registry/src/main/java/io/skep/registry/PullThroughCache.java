@@ -1,7 +1,7 @@
 package io.skep.registry;
 
 import io.skep.common.EngineException;
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
 import io.skep.image.RegistryStore;
 import io.skep.image.distribution.RegistryException;
 import io.skep.image.distribution.Repository;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.Digests;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.image.RegistryStore.StoredManifest;
 import io.skep.image.oci.ArtifactManifest;
 import io.skep.image.oci.ContentDescriptor;

@@ -1,8 +1,8 @@
 package io.skep.task;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.HumanDuration;
 import io.skep.common.TaskErrors;
+import io.skep.common.text.ControlCharacters;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.HealthProbe;

@@ -1,7 +1,7 @@
 package io.skep.task;
 
 import io.skep.common.EngineException;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.model.TaskStates;
 import io.skep.engine.container.Container;

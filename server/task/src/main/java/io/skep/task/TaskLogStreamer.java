@@ -2,8 +2,8 @@ package io.skep.task;
 
 import io.skep.agent.exec.TaskLogSink;
 import io.skep.common.EngineException;
-import io.skep.common.OutputStreamKind;
 import io.skep.common.Times;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.container.Container;
 import io.skep.engine.log.LogLine;
 import io.skep.engine.log.LogOptions;

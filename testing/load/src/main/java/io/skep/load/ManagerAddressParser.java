@@ -1,6 +1,6 @@
 package io.skep.load;
 
-import io.skep.common.HostAndPort;
+import io.skep.common.network.HostAndPort;
 import java.net.InetSocketAddress;
 
 /** Parses a manager address, {@code HOST[:PORT]}. The default port is 2377. */

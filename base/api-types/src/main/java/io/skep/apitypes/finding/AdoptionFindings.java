@@ -2,7 +2,7 @@ package io.skep.apitypes.finding;
 
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.json.JsonEnums;
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -3,7 +3,7 @@ package io.skep.apitypes.json;
 import static io.skep.apitypes.json.JsonMismatchException.wrongType;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;

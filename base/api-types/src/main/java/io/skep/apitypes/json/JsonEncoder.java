@@ -1,8 +1,8 @@
 package io.skep.apitypes.json;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.JsonView;
 import io.skep.common.Times;
+import io.skep.common.json.JsonView;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts API records to the maps, lists, strings, decimals and booleans that {@link io.skep.common.JsonTree} reads.
+ * Converts API records to the maps, lists, strings, decimals and booleans that {@link io.skep.common.json.JsonTree} reads.
  */
 public final class JsonEncoder {
     /** Go's zero time, which stands for an unset timestamp. In Java that is {@link Instant#EPOCH}. */

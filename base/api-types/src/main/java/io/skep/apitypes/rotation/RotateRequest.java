@@ -2,7 +2,7 @@ package io.skep.apitypes.rotation;
 
 import com.google.protobuf.ByteString;
 import io.skep.apitypes.json.OmitEmpty;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import org.jspecify.annotations.Nullable;
 
 /**

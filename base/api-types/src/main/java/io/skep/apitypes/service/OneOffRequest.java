@@ -1,7 +1,7 @@
 package io.skep.apitypes.service;
 
 import io.skep.apitypes.json.OmitEmpty;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

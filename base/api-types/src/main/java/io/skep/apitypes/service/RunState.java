@@ -1,6 +1,6 @@
 package io.skep.apitypes.service;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 
 /** Whether a service is meant to run. */
 public enum RunState {

@@ -2,7 +2,7 @@ package io.skep.apitypes.stack;
 
 import io.skep.apitypes.json.OmitEmpty;
 import io.skep.apitypes.service.RunState;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

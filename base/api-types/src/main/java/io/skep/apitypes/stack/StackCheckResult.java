@@ -2,7 +2,7 @@ package io.skep.apitypes.stack;
 
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.json.OmitEmpty;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.skep.common.firewall;
 
-import io.skep.common.JsonTree;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonTree;
+import io.skep.common.json.JsonView;
 import io.skep.common.network.FirewallAdvice.Port;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

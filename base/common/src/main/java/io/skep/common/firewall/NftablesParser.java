@@ -1,9 +1,9 @@
 package io.skep.common.firewall;
 
-import io.skep.common.JsonView;
 import io.skep.common.firewall.InputChain.Match;
 import io.skep.common.firewall.InputChain.Rule;
 import io.skep.common.firewall.InputChain.Verdict;
+import io.skep.common.json.JsonView;
 import io.skep.common.network.FirewallAdvice.Port;
 import java.util.ArrayList;
 import java.util.HashMap;

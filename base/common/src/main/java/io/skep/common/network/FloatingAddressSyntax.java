@@ -1,6 +1,5 @@
 package io.skep.common.network;
 
-import io.skep.common.Subnet;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.regex.Pattern;

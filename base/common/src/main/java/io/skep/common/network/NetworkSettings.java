@@ -1,6 +1,5 @@
 package io.skep.common.network;
 
-import io.skep.common.Subnet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 /**
- * Network settings and firewall advice, which the daemon and the client share.
+ * Addresses, network settings and firewall advice, which the daemon and the client share.
  *
- * <p>Start with {@link NetworkSettings} and {@link FirewallAdvice}.
+ * <p>Start with {@link Subnet}, {@link NetworkSettings} and {@link FirewallAdvice}.
  */
 @NullMarked
 package io.skep.common.network;

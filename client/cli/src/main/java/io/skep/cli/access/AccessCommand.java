@@ -16,7 +16,7 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.JsonOnlyOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.dashboard.UserErrorText;
 import io.skep.provision.apply.ClusterCertificates;
 import io.skep.provision.apply.OwnerAccess;

@@ -10,7 +10,7 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.volume.VolumeNames;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -13,7 +13,7 @@ import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;

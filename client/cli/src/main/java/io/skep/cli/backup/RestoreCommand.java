@@ -20,7 +20,7 @@ import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.ResponseText;
 import io.skep.cli.registry.RegistryRestoreCommand;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiRequest;
 import io.skep.store.view.StackFileTree;
 import java.io.ByteArrayInputStream;

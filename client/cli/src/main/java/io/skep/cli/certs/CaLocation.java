@@ -3,7 +3,7 @@ package io.skep.cli.certs;
 import io.skep.cli.cluster.KnownClusters;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DockerConfigDirectory;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

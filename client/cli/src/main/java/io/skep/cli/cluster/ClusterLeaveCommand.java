@@ -5,7 +5,7 @@ import io.skep.cli.command.Confirmation;
 import io.skep.cli.leave.ClusterLeave;
 import io.skep.cli.leave.LeaveRequest;
 import io.skep.cli.leave.LeaveTarget;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.inventory.Inventory;

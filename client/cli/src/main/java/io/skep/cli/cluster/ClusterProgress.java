@@ -1,7 +1,7 @@
 package io.skep.cli.cluster;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.provision.apply.ProvisionProgress;
 import io.skep.provision.inventory.InventoryHost;
 import io.skep.provision.plan.ClusterPlan;

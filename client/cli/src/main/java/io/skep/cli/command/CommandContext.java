@@ -2,7 +2,7 @@ package io.skep.cli.command;
 
 import io.skep.apitypes.json.JsonEncoder;
 import io.skep.certs.CredentialException;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.dashboard.command.CommandInterpreter;
 import io.skep.http.JsonText;
 import io.skep.http.PollLoop;

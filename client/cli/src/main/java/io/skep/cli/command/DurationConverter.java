@@ -1,6 +1,6 @@
 package io.skep.cli.command;
 
-import io.skep.common.DurationText;
+import io.skep.common.text.DurationText;
 import java.time.Duration;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;

@@ -1,6 +1,6 @@
 package io.skep.cli.command;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import java.io.IOException;
 import java.io.Writer;
 

@@ -1,6 +1,6 @@
 package io.skep.cli.command;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import java.util.regex.Pattern;
 
 /** Makes a container's output safe for a terminal. */

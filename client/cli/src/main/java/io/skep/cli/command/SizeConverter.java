@@ -1,6 +1,6 @@
 package io.skep.cli.command;
 
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import picocli.CommandLine;
 
 /** Parses a size such as {@code 512m} to bytes. */

@@ -1,6 +1,6 @@
 package io.skep.cli.command;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.http.WideningConsent;
 import java.io.IOException;
 import java.io.PrintWriter;

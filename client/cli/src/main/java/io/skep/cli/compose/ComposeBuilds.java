@@ -2,7 +2,7 @@ package io.skep.cli.compose;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.stack.DockerProcess;
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
 import io.skep.compose.deploy.PullPolicy;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.deploy.ServiceSelection;

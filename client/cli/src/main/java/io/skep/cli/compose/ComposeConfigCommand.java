@@ -1,6 +1,6 @@
 package io.skep.cli.compose;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostics;

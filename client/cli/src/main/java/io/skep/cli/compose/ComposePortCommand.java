@@ -2,7 +2,7 @@ package io.skep.cli.compose;
 
 import io.skep.cli.ps.ListedContainer;
 import io.skep.cli.ps.ListedPort;
-import io.skep.common.ComposeNames;
+import io.skep.common.container.ComposeNames;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;

@@ -8,7 +8,7 @@ import io.skep.cli.container.RunOptions;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.ps.ContainerListing;
 import io.skep.cli.service.ServiceTarget;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.ComposeDeployer;
 import io.skep.compose.deploy.DataCopy;
 import io.skep.compose.deploy.PlannedObjects;

@@ -2,7 +2,7 @@ package io.skep.cli.compose;
 
 import io.skep.cli.ps.ListedContainer;
 import io.skep.cli.service.ServiceTarget;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.ComposeDeployer;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.SpecEdits;

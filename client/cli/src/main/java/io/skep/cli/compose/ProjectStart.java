@@ -6,7 +6,7 @@ import io.skep.cli.service.ServiceOrder;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.cli.service.TaskProgress;
 import io.skep.cli.service.TaskWaitOptions;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DependencyEntry;
 import io.skep.compose.deploy.DeployedService;
 import io.skep.compose.deploy.RestartPlanner;

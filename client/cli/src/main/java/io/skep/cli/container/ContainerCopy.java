@@ -1,7 +1,7 @@
 package io.skep.cli.container;
 
 import io.skep.cli.engine.DaemonResponses;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiRequest;

@@ -5,7 +5,7 @@ import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import java.io.File;

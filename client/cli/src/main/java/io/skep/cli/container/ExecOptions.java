@@ -4,7 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.LocalTerminal;
 import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;

@@ -2,7 +2,7 @@ package io.skep.cli.container;
 
 import io.skep.apitypes.service.OneOffReport;
 import io.skep.apitypes.service.ServiceRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -2,7 +2,7 @@ package io.skep.cli.container;
 
 import io.skep.apitypes.service.OneOffRequest;
 import io.skep.apitypes.service.ServiceRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.skep.cli.container;
 
 import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import java.io.IOException;

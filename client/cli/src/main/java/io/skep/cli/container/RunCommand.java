@@ -7,7 +7,7 @@ import io.skep.cli.service.ProjectOptions;
 import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.cli.service.StoppedDependencies;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.RunSpec;
 import io.skep.compose.deploy.StackApi;

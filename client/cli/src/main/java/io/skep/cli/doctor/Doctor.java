@@ -7,7 +7,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.api.ExpiryWarnings;
 import io.skep.certs.tls.TlsMaterial;
 import io.skep.cli.doctor.KernelFeatures.Feature;
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.config.Configuration;
 import io.skep.config.Configuration.TlsMode;
 import io.skep.config.ListenHost;

@@ -8,7 +8,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.config.Configuration;
 import io.skep.config.ConfigurationException;
 import io.skep.config.DaemonArguments;

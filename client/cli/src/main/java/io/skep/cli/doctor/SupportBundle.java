@@ -6,7 +6,7 @@ import io.skep.apitypes.status.StatusRoutes;
 import io.skep.apitypes.usage.UsageReport;
 import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;

@@ -3,7 +3,7 @@ package io.skep.cli.engine;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.ArrayList;

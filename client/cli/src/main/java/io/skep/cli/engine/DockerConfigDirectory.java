@@ -2,7 +2,7 @@ package io.skep.cli.engine;
 
 import io.skep.certs.TextDecoder;
 import io.skep.common.Digests;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

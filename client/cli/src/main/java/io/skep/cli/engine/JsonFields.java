@@ -1,7 +1,7 @@
 package io.skep.cli.engine;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.ControlCharacters;
 import io.skep.dashboard.UserErrorText;
 import java.util.LinkedHashMap;
 import java.util.List;

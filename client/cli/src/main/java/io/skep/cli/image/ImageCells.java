@@ -1,7 +1,7 @@
 package io.skep.cli.image;
 
-import io.skep.common.ByteSizes;
-import io.skep.common.HumanDuration;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.text.HumanDuration;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;

@@ -10,7 +10,7 @@ import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.service.ServiceOrder;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.cli.service.TaskProgress;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
 import io.skep.http.ApiStatusException;

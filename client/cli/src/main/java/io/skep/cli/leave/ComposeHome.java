@@ -1,8 +1,8 @@
 package io.skep.cli.leave;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeFiles;
 import io.skep.compose.file.ProjectIdentity;
 import io.skep.http.DockerSnapshot;

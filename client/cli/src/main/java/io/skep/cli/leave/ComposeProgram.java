@@ -1,6 +1,6 @@
 package io.skep.cli.leave;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.export.StackComposeFile;
 import java.io.IOException;
 import java.util.ArrayList;

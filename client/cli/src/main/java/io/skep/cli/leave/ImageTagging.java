@@ -1,8 +1,8 @@
 package io.skep.cli.leave;
 
 import io.skep.apitypes.stack.StackRoutes;
-import io.skep.common.JsonView;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;
 import java.io.IOException;

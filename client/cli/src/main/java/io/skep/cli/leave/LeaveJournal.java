@@ -1,8 +1,8 @@
 package io.skep.cli.leave;
 
-import io.skep.common.JsonView;
 import io.skep.common.adopt.MovedVolume;
 import io.skep.common.adopt.ReturnRequest;
+import io.skep.common.json.JsonView;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

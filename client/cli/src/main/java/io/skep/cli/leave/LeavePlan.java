@@ -2,12 +2,12 @@ package io.skep.cli.leave;
 
 import io.skep.apitypes.follow.FollowRoutes;
 import io.skep.apitypes.volume.VolumeDetails;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
 import io.skep.common.adopt.MovedVolume;
 import io.skep.common.adopt.ReturnRequest;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
 import io.skep.compose.export.StackComposeFile;

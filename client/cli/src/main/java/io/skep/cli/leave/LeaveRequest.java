@@ -1,6 +1,6 @@
 package io.skep.cli.leave;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import java.util.List;
 import java.util.stream.Collectors;
 

@@ -1,7 +1,7 @@
 package io.skep.cli.leave;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.volume.MountLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.DockerSnapshot;

@@ -1,12 +1,12 @@
 package io.skep.cli.leave;
 
 import io.skep.apitypes.volume.VolumeDetails;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
-import io.skep.common.TemplateContext;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.template.TemplateContext;
+import io.skep.common.volume.MountLabels;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -2,7 +2,7 @@ package io.skep.cli.logs;
 
 import io.skep.apitypes.log.LogSearchEntry;
 import io.skep.cli.command.LogText;
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import java.io.PrintWriter;
 import java.util.HashMap;
 import java.util.List;

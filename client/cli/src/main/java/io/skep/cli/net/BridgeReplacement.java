@@ -1,8 +1,8 @@
 package io.skep.cli.net;
 
-import io.skep.common.JsonView;
-import io.skep.common.Subnet;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.network.Subnet;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.BridgeNetworks;

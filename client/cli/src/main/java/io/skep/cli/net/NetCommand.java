@@ -9,7 +9,7 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.FormerSpelling;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;

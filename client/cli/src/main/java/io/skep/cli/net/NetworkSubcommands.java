@@ -3,7 +3,7 @@ package io.skep.cli.net;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import java.io.IOException;

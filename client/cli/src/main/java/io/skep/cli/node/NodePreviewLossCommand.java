@@ -11,7 +11,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.skep.cli.command.SecretInput;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.http.ApiClient;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

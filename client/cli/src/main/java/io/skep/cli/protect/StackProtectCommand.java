@@ -19,7 +19,7 @@ import io.skep.cli.volume.PeriodicOptions;
 import io.skep.cli.volume.StatusLines;
 import io.skep.cli.volume.VolumeNames;
 import io.skep.cli.volume.VolumeTasks;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.PollLoop;
 import java.io.IOException;

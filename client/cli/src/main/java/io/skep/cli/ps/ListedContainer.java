@@ -1,8 +1,8 @@
 package io.skep.cli.ps;
 
 import io.skep.cli.service.ServiceTarget;
-import io.skep.common.ComposeNames;
-import io.skep.common.JsonView;
+import io.skep.common.container.ComposeNames;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployedService;
 import io.skep.compose.deploy.SpecEdits;

@@ -8,7 +8,7 @@ import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

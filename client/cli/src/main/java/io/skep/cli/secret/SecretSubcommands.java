@@ -4,7 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.stack.StackFileOptions;
 import io.skep.cli.stack.UndeployedEdits;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.ExistingStacks;
 import io.skep.http.ApiClient;
 import io.skep.http.EngineConnection;

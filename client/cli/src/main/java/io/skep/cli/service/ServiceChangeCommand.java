@@ -4,7 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.stack.StackOutput;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DiffRedactor;
 import io.skep.compose.deploy.SpecDiff;
 import io.skep.compose.deploy.StackChange;

@@ -5,7 +5,7 @@ import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.WideningOption;
 import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.deploy.StackListing;
 import io.skep.http.ApiClient;

@@ -1,9 +1,9 @@
 package io.skep.cli.service;
 
-import io.skep.common.ComposeNames;
-import io.skep.common.EditDistance;
-import io.skep.common.JsonView;
+import io.skep.common.container.ComposeNames;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.EditDistance;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import java.io.IOException;

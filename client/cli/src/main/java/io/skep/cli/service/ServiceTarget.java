@@ -1,6 +1,6 @@
 package io.skep.cli.service;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.skep.cli.service;
 
 import io.skep.cli.engine.ApiObjects;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.certs.PrivateFiles;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.compose.file.LocalProjectFiles;
 import io.skep.compose.file.ProjectFiles;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.skep.cli.stack;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.SizeConverter;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.DockerLogins;
 import io.skep.compose.deploy.RegistryLogins;

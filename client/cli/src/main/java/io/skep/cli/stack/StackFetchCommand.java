@@ -4,7 +4,7 @@ import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.apitypes.stack.StoredSource;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.compose.deploy.StackApi;
 import io.skep.dashboard.stack.StackExporter;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.skep.cli.stack;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostic.Severity;

@@ -5,7 +5,7 @@ import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.ResponseText;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRollback;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import io.skep.cli.command.TextTable;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.JsonFields;
 import io.skep.cli.engine.VolumePaths;
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackRemoval;
 import io.skep.compose.deploy.StackVolumes;

@@ -8,7 +8,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.DurationConverter;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;

@@ -12,7 +12,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.ResponseText;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.dashboard.UserErrorText;
 import java.io.IOException;
 import java.io.PrintWriter;

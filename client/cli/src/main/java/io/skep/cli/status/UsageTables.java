@@ -5,7 +5,7 @@ import static io.skep.cli.engine.JsonFields.printable;
 import io.skep.apitypes.usage.UsageReport;
 import io.skep.apitypes.usage.UsageReport.Host;
 import io.skep.cli.command.TextTable;
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

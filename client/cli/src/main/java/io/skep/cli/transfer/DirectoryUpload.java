@@ -2,8 +2,8 @@ package io.skep.cli.transfer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.skep.common.ByteSizes;
 import io.skep.common.files.FileTree;
+import io.skep.common.text.ByteSizes;
 import io.skep.engine.record.TreeBlock;
 import io.skep.engine.record.TreeChange;
 import io.skep.engine.record.TreeEntry;

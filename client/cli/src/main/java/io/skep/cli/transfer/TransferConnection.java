@@ -13,7 +13,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.util.ReferenceCountUtil;
 import io.skep.apitypes.WaitNotices;
 import io.skep.cli.engine.DaemonResponses;
-import io.skep.common.TransferFrame;
+import io.skep.common.volume.TransferFrame;
 import io.skep.http.ApiExchange;
 import io.skep.http.EngineConnection;
 import java.io.BufferedOutputStream;

@@ -8,7 +8,7 @@ import io.skep.apitypes.update.WatchedImage;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.service.ProjectOptions;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiStatusException;
 import io.skep.http.PollLoop;

@@ -7,7 +7,7 @@ import io.skep.certs.api.ContextFile;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.DockerConfigDirectory;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.provision.apply.DockerContexts;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.skep.apitypes.RouteCall;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.transfer.TransferConnection;
-import io.skep.common.OldDataAdvice;
+import io.skep.common.volume.OldDataAdvice;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine;

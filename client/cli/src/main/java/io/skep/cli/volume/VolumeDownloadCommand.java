@@ -3,7 +3,7 @@ package io.skep.cli.volume;
 import io.skep.apitypes.RouteCall;
 import io.skep.apitypes.volume.VolumeFileRoutes;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiRequest;

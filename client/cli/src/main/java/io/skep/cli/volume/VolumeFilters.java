@@ -1,6 +1,6 @@
 package io.skep.cli.volume;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.transfer.DirectoryUpload;
 import io.skep.cli.transfer.TransferConnection;
-import io.skep.common.OldDataAdvice;
+import io.skep.common.volume.OldDataAdvice;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import io.skep.apitypes.volume.StartedRename;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.OldDataAdvice;
+import io.skep.common.volume.OldDataAdvice;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -6,7 +6,7 @@ import io.skep.apitypes.volume.RepairDetails;
 import io.skep.apitypes.volume.VolumeReplicationRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.DaemonClient;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;

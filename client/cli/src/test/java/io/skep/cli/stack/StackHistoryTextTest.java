@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.stack.DeploymentHistory;
 import io.skep.apitypes.stack.StackDeployment;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.usage.UsageReport;
 import io.skep.apitypes.usage.UsageRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

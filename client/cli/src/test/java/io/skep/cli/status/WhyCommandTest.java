@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.cli.Main;
 import io.skep.cli.command.CommandContext;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

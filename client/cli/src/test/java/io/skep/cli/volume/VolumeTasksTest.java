@@ -2,7 +2,7 @@ package io.skep.cli.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;

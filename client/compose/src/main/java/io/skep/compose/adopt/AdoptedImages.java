@@ -1,7 +1,7 @@
 package io.skep.compose.adopt;
 
-import io.skep.common.JsonView;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.spec.ImagePlatforms;
 import io.skep.http.ApiClient;

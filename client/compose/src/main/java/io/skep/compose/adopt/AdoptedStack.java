@@ -4,11 +4,11 @@ import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.apitypes.stack.StackFiles;
-import io.skep.common.AnonymousVolumeNames;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.AnonymousVolumeNames;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostics;

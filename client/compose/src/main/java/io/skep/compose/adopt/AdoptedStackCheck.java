@@ -9,7 +9,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.apitypes.volume.VolumeDetails;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.deploy.StackApi;

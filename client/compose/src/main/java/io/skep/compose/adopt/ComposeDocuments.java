@@ -1,6 +1,6 @@
 package io.skep.compose.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;

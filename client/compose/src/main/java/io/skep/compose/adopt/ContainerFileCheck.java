@@ -1,7 +1,7 @@
 package io.skep.compose.adopt;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.spec.StackModel;
 import java.io.IOException;

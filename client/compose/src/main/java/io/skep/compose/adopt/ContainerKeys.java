@@ -2,9 +2,9 @@ package io.skep.compose.adopt;
 
 import static io.skep.compose.adopt.ComposeDocuments.setUnlessEmpty;
 
-import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.volume.MountLabels;
 import io.skep.http.DockerSnapshot;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;

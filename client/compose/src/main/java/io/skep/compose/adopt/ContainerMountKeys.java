@@ -2,9 +2,9 @@ package io.skep.compose.adopt;
 
 import static io.skep.compose.adopt.ComposeDocuments.setUnlessEmpty;
 
-import io.skep.common.AnonymousVolumeNames;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.volume.AnonymousVolumeNames;
+import io.skep.common.volume.MountLabels;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

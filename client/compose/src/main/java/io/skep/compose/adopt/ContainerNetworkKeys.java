@@ -2,7 +2,7 @@ package io.skep.compose.adopt;
 
 import static io.skep.compose.adopt.ComposeDocuments.setUnlessEmpty;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.DockerSnapshot;
 import java.util.LinkedHashMap;

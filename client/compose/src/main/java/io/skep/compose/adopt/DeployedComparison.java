@@ -1,6 +1,6 @@
 package io.skep.compose.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.RegistryLogins;

@@ -1,6 +1,6 @@
 package io.skep.compose.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import java.util.ArrayList;
 import java.util.Collections;

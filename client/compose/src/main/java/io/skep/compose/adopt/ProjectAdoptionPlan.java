@@ -2,7 +2,7 @@ package io.skep.compose.adopt;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.stack.StackCheckRequest;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;

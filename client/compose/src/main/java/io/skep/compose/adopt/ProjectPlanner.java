@@ -1,8 +1,8 @@
 package io.skep.compose.adopt;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeNode;

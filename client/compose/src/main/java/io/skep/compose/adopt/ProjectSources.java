@@ -1,7 +1,7 @@
 package io.skep.compose.adopt;
 
-import io.skep.common.JsonView;
-import io.skep.common.ShellWords;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.ShellWords;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeFiles;
 import io.skep.compose.file.ComposeInput;

@@ -1,6 +1,6 @@
 package io.skep.compose.adopt;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ProjectFiles;
 import org.jspecify.annotations.Nullable;
 

@@ -2,8 +2,8 @@ package io.skep.compose.adopt;
 
 import static io.skep.compose.adopt.ComposeDocuments.set;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.volume.MountLabels;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -6,8 +6,8 @@ import static io.skep.compose.adopt.ComposeDocuments.plain;
 import static io.skep.compose.adopt.ComposeDocuments.set;
 import static io.skep.compose.adopt.ServiceSettings.textOr;
 
-import io.skep.common.MountLabels;
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;

@@ -2,8 +2,8 @@ package io.skep.compose.adopt;
 
 import static io.skep.compose.adopt.ComposeDocuments.at;
 
-import io.skep.common.Capabilities;
-import io.skep.common.JsonView;
+import io.skep.common.container.Capabilities;
+import io.skep.common.json.JsonView;
 import io.skep.compose.file.ComposeNode;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.skep.apitypes.stack.DirectoryBuildRequest;
-import io.skep.common.ByteSizes;
 import io.skep.common.Digests;
+import io.skep.common.text.ByteSizes;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.ComposeSource;

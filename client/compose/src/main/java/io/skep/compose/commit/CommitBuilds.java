@@ -8,7 +8,7 @@ import io.skep.apitypes.registry.RegistryRoutes;
 import io.skep.apitypes.stack.BuildOutputLine;
 import io.skep.apitypes.stack.DirectoryBuildRequest;
 import io.skep.apitypes.stack.StackRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.deploy.StackApi;

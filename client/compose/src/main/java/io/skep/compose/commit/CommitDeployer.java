@@ -2,7 +2,7 @@ package io.skep.compose.commit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.SafeUpdateFailedException;
 import io.skep.compose.deploy.StackApi;

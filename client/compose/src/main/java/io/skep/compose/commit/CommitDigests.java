@@ -3,7 +3,7 @@ package io.skep.compose.commit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.Digests;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.ship.LocalTree;

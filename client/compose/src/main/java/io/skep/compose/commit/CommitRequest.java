@@ -3,7 +3,7 @@ package io.skep.compose.commit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.backup.file.age.AgePrivateKey;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackDeployer;
 import java.io.IOException;
 import java.nio.file.Path;

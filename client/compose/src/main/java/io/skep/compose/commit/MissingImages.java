@@ -1,6 +1,6 @@
 package io.skep.compose.commit;
 
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;

@@ -1,7 +1,7 @@
 package io.skep.compose.commit;
 
-import io.skep.common.CpuArchitecture;
-import io.skep.common.JsonView;
+import io.skep.common.image.CpuArchitecture;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import java.util.List;
 import java.util.Set;

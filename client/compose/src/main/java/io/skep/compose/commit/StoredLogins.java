@@ -1,8 +1,8 @@
 package io.skep.compose.commit;
 
 import io.skep.apitypes.stack.DirectoryBuildRequest;
-import io.skep.common.JsonView;
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.RegistryLogins;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.time.Duration;

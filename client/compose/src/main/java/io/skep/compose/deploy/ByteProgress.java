@@ -1,6 +1,6 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -1,7 +1,7 @@
 package io.skep.compose.deploy;
 
 import io.skep.apitypes.service.RunState;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan.ServiceStep;

@@ -5,7 +5,7 @@ import io.skep.apitypes.rotation.RotateRequest;
 import io.skep.apitypes.rotation.RotateResponse;
 import io.skep.apitypes.rotation.RotationRoutes;
 import io.skep.apitypes.rotation.VersionUser;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackChange.Field;

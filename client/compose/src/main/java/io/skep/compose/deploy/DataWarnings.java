@@ -1,9 +1,9 @@
 package io.skep.compose.deploy;
 
 import io.skep.apitypes.stack.StackCheckResult;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;

@@ -1,6 +1,6 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import java.util.List;
 import java.util.Map;

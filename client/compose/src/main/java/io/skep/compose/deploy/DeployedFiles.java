@@ -5,11 +5,11 @@ import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.apitypes.files.FilesOfStack;
 import io.skep.apitypes.files.ShippedFileRoutes;
-import io.skep.common.JsonView;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTree.Entry;
 import io.skep.common.files.FileTreeReader;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.ship.LocalTree;
 import io.skep.http.ApiRequest;

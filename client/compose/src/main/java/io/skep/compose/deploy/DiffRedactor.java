@@ -1,6 +1,6 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.CredentialMask;
+import io.skep.common.container.CredentialMask;
 import io.skep.compose.deploy.StackChange.Field;
 import java.util.ArrayList;
 import java.util.List;

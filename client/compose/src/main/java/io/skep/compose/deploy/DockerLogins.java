@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.TextDecoder;
-import io.skep.common.JsonView;
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.io.OutputStream;

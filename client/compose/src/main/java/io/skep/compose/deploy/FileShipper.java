@@ -4,12 +4,12 @@ import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.apitypes.cluster.ClusterRoutes;
-import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
-import io.skep.common.ShellWords;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.text.ShellWords;
 import io.skep.compose.deploy.ShipmentReader.UnreadableException;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.compose.file.Diagnostics;

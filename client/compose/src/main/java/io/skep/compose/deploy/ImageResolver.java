@@ -1,8 +1,8 @@
 package io.skep.compose.deploy;
 
 import io.skep.apitypes.stack.KeptImages;
-import io.skep.common.JsonView;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DeployOptions.Resolve;

@@ -5,11 +5,11 @@ import static io.skep.compose.deploy.SpecEdits.TASK;
 
 import io.skep.apitypes.stack.DeclaredVolumes;
 import io.skep.apitypes.stack.StackRoutes;
-import io.skep.common.ImageVolumeChange;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.ImageVolumeChange;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
 import io.skep.http.ApiStatusException;

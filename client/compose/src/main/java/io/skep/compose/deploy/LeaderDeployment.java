@@ -7,7 +7,7 @@ import io.skep.apitypes.stack.DeploymentRequest.ObjectIds;
 import io.skep.apitypes.stack.DeploymentRoutes;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.apitypes.stack.StackDeployment.Phase;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.compose.deploy.StackDeployer.Submission;
 import io.skep.compose.deploy.StackDeployer.Waiting;

@@ -1,6 +1,6 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan.DataStep;
 import io.skep.compose.deploy.StackPlan.NetworkStep;

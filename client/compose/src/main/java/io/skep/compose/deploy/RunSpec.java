@@ -3,10 +3,10 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
-import io.skep.common.Capabilities;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.container.Capabilities;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;

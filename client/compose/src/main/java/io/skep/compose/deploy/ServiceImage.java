@@ -2,8 +2,8 @@ package io.skep.compose.deploy;
 
 import io.skep.apitypes.stack.KeptImages;
 import io.skep.apitypes.stack.StackRoutes;
-import io.skep.common.JsonView;
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
+import io.skep.common.json.JsonView;
 import io.skep.compose.spec.ImagePlatforms;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;

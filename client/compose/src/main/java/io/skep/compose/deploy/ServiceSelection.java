@@ -3,10 +3,10 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
-import io.skep.common.EditDistance;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.EditDistance;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;

@@ -1,6 +1,6 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.compose.ship.GitFiles;
 import io.skep.compose.ship.LocalTree;
 import io.skep.compose.ship.ProjectDigestCache;

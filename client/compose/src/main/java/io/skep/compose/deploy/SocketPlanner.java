@@ -3,9 +3,9 @@ package io.skep.compose.deploy;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;

@@ -1,11 +1,11 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.CredentialMask;
-import io.skep.common.EnvironmentVariables;
-import io.skep.common.GoDuration;
-import io.skep.common.JsonView;
-import io.skep.common.SpecJsonMask;
+import io.skep.common.container.CredentialMask;
+import io.skep.common.container.EnvironmentVariables;
+import io.skep.common.container.SpecJsonMask;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.GoDuration;
 import io.skep.compose.deploy.StackChange.Field;
 import io.skep.http.JsonText;
 import java.util.ArrayList;

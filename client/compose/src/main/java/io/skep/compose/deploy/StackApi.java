@@ -11,7 +11,7 @@ import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.apitypes.stack.StackRoutes;
 import io.skep.apitypes.stack.StoredSource;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.http.ApiClient;

@@ -2,7 +2,7 @@ package io.skep.compose.deploy;
 
 import io.skep.apitypes.registry.RegistryOverview;
 import io.skep.apitypes.registry.RegistryRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.ImagePlatforms;
 import io.skep.compose.spec.StackModel;

@@ -3,7 +3,7 @@ package io.skep.compose.deploy;
 import io.skep.apitypes.service.RunState;
 import io.skep.apitypes.stack.ExposureChange;
 import io.skep.apitypes.stack.SourceUpdate;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.spec.StackModel;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.skep.apitypes.volume.StackDataRoutes;
 import io.skep.apitypes.volume.UsedData;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;

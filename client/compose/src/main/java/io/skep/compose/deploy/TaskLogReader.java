@@ -2,7 +2,7 @@ package io.skep.compose.deploy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiRequest;
 import io.skep.http.EngineConnection;
 import java.io.ByteArrayOutputStream;

@@ -1,9 +1,9 @@
 package io.skep.compose.deploy;
 
-import io.skep.common.ByteSizes;
 import io.skep.common.files.FileTree;
 import io.skep.common.files.FileTree.Entry;
 import io.skep.common.files.FileTreeReader;
+import io.skep.common.text.ByteSizes;
 import io.skep.compose.deploy.StackChange.Field;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -4,8 +4,8 @@ import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.common.JsonView;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.ServiceImage;
 import io.skep.compose.deploy.ServiceSelection;
 import io.skep.compose.deploy.SpecEdits;

@@ -1,7 +1,7 @@
 package io.skep.compose.edit;
 
-import io.skep.common.EnvironmentVariables;
-import io.skep.common.JsonView;
+import io.skep.common.container.EnvironmentVariables;
+import io.skep.common.json.JsonView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

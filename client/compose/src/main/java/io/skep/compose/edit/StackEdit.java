@@ -4,7 +4,7 @@ import io.skep.apitypes.stack.SourceUpdate;
 import io.skep.apitypes.stack.StackDeployment;
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.apitypes.stack.StoredSource;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.RegistryLogins;
 import io.skep.compose.deploy.ShippingOptions;

@@ -3,8 +3,8 @@ package io.skep.compose.edit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.apitypes.stack.StackFiles;
-import io.skep.common.MountLabels;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeFiles;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;

@@ -1,7 +1,7 @@
 package io.skep.compose.export;
 
-import io.skep.common.GoDuration;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.GoDuration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

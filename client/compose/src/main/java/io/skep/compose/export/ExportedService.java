@@ -1,9 +1,9 @@
 package io.skep.compose.export;
 
 import io.skep.common.EngineException;
-import io.skep.common.JsonView;
-import io.skep.common.TemplateContext;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.template.TemplateContext;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

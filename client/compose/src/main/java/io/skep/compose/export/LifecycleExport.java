@@ -1,8 +1,8 @@
 package io.skep.compose.export;
 
-import io.skep.common.GoDuration;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.GoDuration;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -1,6 +1,6 @@
 package io.skep.compose.export;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.yaml.YamlWriter;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.skep.compose.file;
 
-import io.skep.common.EditDistance;
+import io.skep.common.text.EditDistance;
 import io.skep.common.variables.Interpolation;
 import io.skep.compose.file.ComposeNode.Effect;
 import io.skep.compose.file.Diagnostic.Severity;

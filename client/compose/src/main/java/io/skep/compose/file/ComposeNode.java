@@ -1,6 +1,6 @@
 package io.skep.compose.file;
 
-import io.skep.common.GoDuration;
+import io.skep.common.text.GoDuration;
 import io.skep.yaml.YamlPosition;
 import java.math.BigDecimal;
 import java.util.ArrayList;

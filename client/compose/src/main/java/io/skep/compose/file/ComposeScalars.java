@@ -1,7 +1,7 @@
 package io.skep.compose.file;
 
-import io.skep.common.ByteSizes;
-import io.skep.common.GoDuration;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.text.GoDuration;
 import io.skep.yaml.YamlValue.Scalar;
 import java.math.BigDecimal;
 import java.math.BigInteger;

@@ -2,7 +2,7 @@ package io.skep.compose.legacy;
 
 import io.skep.apitypes.ErrorCode;
 import io.skep.apitypes.stack.DeploymentRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployFailedException.Failure;

@@ -5,7 +5,7 @@ import static io.skep.compose.deploy.DeployedService.state;
 import static io.skep.compose.deploy.SpecEdits.CONTAINER;
 import static io.skep.compose.deploy.SpecEdits.TASK;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DeployFailedException.Failure;

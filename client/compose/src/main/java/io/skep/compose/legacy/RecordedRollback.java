@@ -8,7 +8,7 @@ import io.skep.apitypes.rotation.VersionList;
 import io.skep.apitypes.stack.StackCheckRequest;
 import io.skep.apitypes.stack.StackCheckResult;
 import io.skep.apitypes.stack.StackRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DataPlanner;
 import io.skep.compose.deploy.DeployFailedException.Failure;

@@ -2,9 +2,9 @@ package io.skep.compose.legacy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.common.JsonView;
 import io.skep.common.StackRecords;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.PreviousVersion;

@@ -4,7 +4,7 @@ import static io.skep.compose.deploy.DeployedService.state;
 
 import io.skep.apitypes.stack.DeploymentProgress;
 import io.skep.apitypes.stack.DeploymentProgress.ServiceState;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployedService;
 import io.skep.compose.deploy.ServiceWaiter;

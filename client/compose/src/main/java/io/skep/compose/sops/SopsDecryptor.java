@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.backup.file.age.AgePrivateKey;
 import io.skep.certs.TextDecoder;
-import io.skep.common.JsonParser;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonParser;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import io.skep.yaml.YamlReader;
 import io.skep.yaml.YamlValue;

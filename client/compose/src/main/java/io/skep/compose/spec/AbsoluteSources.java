@@ -1,6 +1,6 @@
 package io.skep.compose.spec;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.ProjectFiles;

@@ -1,7 +1,7 @@
 package io.skep.compose.spec;
 
 import io.skep.apitypes.volume.UsedData;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.skep.compose.spec;
 
 import io.skep.apitypes.volume.UsedData;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

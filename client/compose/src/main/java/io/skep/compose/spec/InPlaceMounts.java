@@ -1,10 +1,10 @@
 package io.skep.compose.spec;
 
 import io.skep.apitypes.volume.UsedData;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
-import io.skep.common.ShellWords;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
 import java.util.ArrayList;

@@ -2,11 +2,11 @@ package io.skep.compose.spec;
 
 import static io.skep.compose.spec.RelativeSources.isRelative;
 
-import io.skep.common.ByteSizes;
-import io.skep.common.MountLabels;
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.file.ProjectPaths;

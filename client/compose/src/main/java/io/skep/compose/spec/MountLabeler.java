@@ -1,8 +1,8 @@
 package io.skep.compose.spec;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;

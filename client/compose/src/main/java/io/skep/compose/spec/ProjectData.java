@@ -1,7 +1,7 @@
 package io.skep.compose.spec;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.volume.MountLabels;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.file.Diagnostics;

@@ -1,8 +1,8 @@
 package io.skep.compose.spec;
 
 import io.skep.apitypes.volume.UsedData;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;

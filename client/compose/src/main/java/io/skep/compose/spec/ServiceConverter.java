@@ -1,11 +1,11 @@
 package io.skep.compose.spec;
 
-import io.skep.common.Capabilities;
 import io.skep.common.EngineException;
-import io.skep.common.ReferenceGrammar;
-import io.skep.common.Template;
-import io.skep.common.TemplateContext;
+import io.skep.common.container.Capabilities;
+import io.skep.common.image.ReferenceGrammar;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.template.Template;
+import io.skep.common.template.TemplateContext;
 import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.ComposeProject;
 import io.skep.compose.spec.StackModel.DataKind;

@@ -3,8 +3,8 @@ package io.skep.compose.spec;
 import static io.skep.compose.spec.RelativeSources.below;
 import static io.skep.compose.spec.RelativeSources.withParents;
 
-import io.skep.common.JsonView;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeNode;

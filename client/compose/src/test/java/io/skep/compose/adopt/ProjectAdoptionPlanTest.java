@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.json.JsonEncoder;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.file.ComposeInput;

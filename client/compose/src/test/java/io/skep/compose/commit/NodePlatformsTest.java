@@ -2,7 +2,7 @@ package io.skep.compose.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

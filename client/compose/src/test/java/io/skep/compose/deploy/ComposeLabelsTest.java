@@ -2,7 +2,7 @@ package io.skep.compose.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DeployOptions.Resolve;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;

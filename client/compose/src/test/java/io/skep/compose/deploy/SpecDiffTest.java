@@ -3,7 +3,7 @@ package io.skep.compose.deploy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackChange.Field;
 import java.io.IOException;
 import java.util.List;

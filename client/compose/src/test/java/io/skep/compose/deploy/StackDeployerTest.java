@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DeployFailedException.Failure;
 import io.skep.compose.deploy.DeployOptions.Resolve;
 import io.skep.compose.deploy.StackDeployer.Submission;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.skep.apitypes.stack.StackFiles;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DeployOptions.Resolve;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;

@@ -4,7 +4,7 @@ import static io.skep.compose.file.TestJson.assertJson;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.file.TestProjects;
 import io.skep.compose.spec.RelativeBinds;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;

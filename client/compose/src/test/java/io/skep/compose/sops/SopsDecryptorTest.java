@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.skep.backup.file.age.AgePrivateKey;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.yaml.YamlReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

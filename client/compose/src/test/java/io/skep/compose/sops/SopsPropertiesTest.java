@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.skep.backup.file.age.AgeFile;
 import io.skep.backup.file.age.AgePrivateKey;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.property.Between;
 import io.skep.property.From;
 import io.skep.property.Generator;

@@ -3,7 +3,7 @@ package io.skep.compose.spec;
 import static io.skep.compose.file.TestJson.assertJson;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.apitypes.volume.UsedData;
-import io.skep.common.JsonView;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.file.ComposeInput;
 import io.skep.compose.file.ComposeLoader;

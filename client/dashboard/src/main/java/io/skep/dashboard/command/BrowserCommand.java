@@ -1,7 +1,7 @@
 package io.skep.dashboard.command;
 
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ShellWords;
 import io.skep.compose.file.CommandWords;
 import io.skep.dashboard.command.OfferedCommand.Preview;
 import java.io.IOException;

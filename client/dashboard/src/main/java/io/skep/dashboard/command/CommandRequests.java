@@ -1,6 +1,6 @@
 package io.skep.dashboard.command;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.EngineConnection;
 import java.io.IOException;
 import java.time.Duration;

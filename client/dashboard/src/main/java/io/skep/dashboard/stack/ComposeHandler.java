@@ -7,7 +7,7 @@ import io.skep.apitypes.json.JsonEncoder;
 import io.skep.apitypes.stack.StackFiles;
 import io.skep.apitypes.stack.StoredSource;
 import io.skep.common.Digests;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackDeployer;

@@ -1,7 +1,7 @@
 package io.skep.dashboard.stack;
 
-import io.skep.common.GoDuration;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.GoDuration;
 import java.math.BigDecimal;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.skep.dashboard.stack;
 
-import io.skep.common.CredentialMask;
-import io.skep.common.JsonView;
+import io.skep.common.container.CredentialMask;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,9 +1,9 @@
 package io.skep.dashboard.stack;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

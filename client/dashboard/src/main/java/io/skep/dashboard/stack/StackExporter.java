@@ -3,7 +3,7 @@ package io.skep.dashboard.stack;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.apitypes.stack.StackFiles;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.SourceFiles;
 import io.skep.yaml.YamlWriter;

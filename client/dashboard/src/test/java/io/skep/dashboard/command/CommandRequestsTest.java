@@ -3,7 +3,7 @@ package io.skep.dashboard.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,8 +1,8 @@
 package io.skep.provision.adopt;
 
 import io.skep.apitypes.finding.Finding;
-import io.skep.common.JsonView;
 import io.skep.common.adopt.AdoptionStage;
+import io.skep.common.json.JsonView;
 import io.skep.provision.adopt.AdoptionHosts.Confirmation;
 import io.skep.provision.adopt.AdoptionJournal.FormerNode;
 import io.skep.provision.adopt.AdoptionJournal.Phase;

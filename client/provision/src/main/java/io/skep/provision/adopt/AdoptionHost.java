@@ -2,9 +2,9 @@ package io.skep.provision.adopt;
 
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
-import io.skep.common.JsonTree;
-import io.skep.common.JsonView;
 import io.skep.common.adopt.AdoptionStage;
+import io.skep.common.json.JsonTree;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.host.HostFacts;

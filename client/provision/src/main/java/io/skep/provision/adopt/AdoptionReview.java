@@ -6,7 +6,7 @@ import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.registry.RegistryOverview;
 import io.skep.apitypes.registry.RegistryRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.DockerSnapshot;
 import io.skep.provision.apply.NodeAdmission;

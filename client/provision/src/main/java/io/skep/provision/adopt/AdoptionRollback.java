@@ -1,6 +1,6 @@
 package io.skep.provision.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.provision.adopt.ComposeJournal.Phase;
 import io.skep.provision.apply.HostTasks;

@@ -1,6 +1,6 @@
 package io.skep.provision.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import io.skep.provision.plan.AddressPlanner;
 import java.util.ArrayList;

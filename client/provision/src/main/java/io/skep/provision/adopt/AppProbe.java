@@ -1,6 +1,6 @@
 package io.skep.provision.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.provision.plan.AddressPlanner;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.skep.provision.adopt;
 
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
-import io.skep.common.JsonView;
 import io.skep.common.adopt.AdoptionStage;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
 import io.skep.provision.adopt.ComposeJournal.Phase;

@@ -1,7 +1,7 @@
 package io.skep.provision.adopt;
 
 import io.skep.apitypes.finding.Finding;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.provision.adopt.ComposeJournal.Phase;
 import io.skep.provision.apply.HostTasks;

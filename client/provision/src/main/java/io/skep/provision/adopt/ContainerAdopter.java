@@ -4,7 +4,7 @@ import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;

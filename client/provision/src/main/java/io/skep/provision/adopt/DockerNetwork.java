@@ -1,7 +1,7 @@
 package io.skep.provision.adopt;
 
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.volume.MountLabels;
 import io.skep.http.BridgeNetworks;
 import io.skep.http.DockerSnapshot;
 import java.util.Collections;

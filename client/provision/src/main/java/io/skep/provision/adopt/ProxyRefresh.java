@@ -1,6 +1,6 @@
 package io.skep.provision.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;

@@ -3,7 +3,7 @@ package io.skep.provision.apply;
 import io.skep.certs.CredentialException;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
 import io.skep.provision.host.HostApis;

@@ -1,6 +1,6 @@
 package io.skep.provision.apply;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.provision.host.SkepHost;
 import io.skep.provision.plan.ClusterPlan;
 import io.skep.provision.plan.HostPlan;

@@ -4,7 +4,7 @@ import io.skep.certs.CredentialException;
 import io.skep.certs.PrivateFiles;
 import io.skep.certs.api.ContextFile;
 import io.skep.common.Digests;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

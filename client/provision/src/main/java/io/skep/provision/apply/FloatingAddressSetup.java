@@ -2,7 +2,7 @@ package io.skep.provision.apply;
 
 import io.skep.apitypes.address.AddressRequest;
 import io.skep.apitypes.address.AddressRoutes;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.http.ApiClient;
 import io.skep.http.ManagerFeatures;
 import io.skep.http.PendingSettings;

@@ -2,7 +2,7 @@ package io.skep.provision.apply;
 
 import io.skep.apitypes.owner.OwnerFileRoutes;
 import io.skep.certs.PrivateFiles;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
 import io.skep.http.ManagerFeatures;

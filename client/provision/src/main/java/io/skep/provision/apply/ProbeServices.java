@@ -2,7 +2,7 @@ package io.skep.provision.apply;
 
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;

@@ -14,7 +14,7 @@ import io.skep.apitypes.status.StatusRoutes;
 import io.skep.apitypes.volume.ReplicationDetails;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.JsonText;

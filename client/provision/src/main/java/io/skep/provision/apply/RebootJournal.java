@@ -1,6 +1,6 @@
 package io.skep.provision.apply;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.JsonText;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.skep.provision.apply;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.provision.host.ReplicationFacts;
 import io.skep.provision.host.ReplicationFacts.Drawback;
 import io.skep.provision.host.SkepHost;

@@ -1,6 +1,6 @@
 package io.skep.provision.apply;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.plan.HostPlan;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.skep.provision.apply;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.ShutdownRecord;
 import io.skep.common.label.ShutdownRecord.Phase;
 import io.skep.common.label.SkepLabel;

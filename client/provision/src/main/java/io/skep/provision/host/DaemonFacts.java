@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

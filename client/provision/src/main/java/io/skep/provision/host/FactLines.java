@@ -1,9 +1,9 @@
 package io.skep.provision.host;
 
 import io.skep.certs.TextDecoder;
-import io.skep.common.JsonTree;
-import io.skep.common.JsonView;
-import io.skep.common.Subnet;
+import io.skep.common.json.JsonTree;
+import io.skep.common.json.JsonView;
+import io.skep.common.network.Subnet;
 import io.skep.provision.ssh.CanonicalAddress;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

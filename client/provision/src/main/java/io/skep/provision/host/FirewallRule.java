@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.common.ReplicaPorts;
+import io.skep.common.volume.ReplicaPorts;
 import io.skep.provision.ssh.CanonicalAddress;
 import java.util.List;
 import java.util.stream.Collectors;

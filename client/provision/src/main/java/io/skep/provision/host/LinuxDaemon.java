@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 
 /** The systemd unit and the paths of a daemon on a Linux host. */
 public enum LinuxDaemon {

@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

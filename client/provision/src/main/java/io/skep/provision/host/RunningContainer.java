@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.skep.provision.host;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.provision.ssh.RootShell;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

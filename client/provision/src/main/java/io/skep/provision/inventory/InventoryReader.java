@@ -1,9 +1,9 @@
 package io.skep.provision.inventory;
 
-import io.skep.common.DurationText;
-import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.network.FloatingAddressSyntax;
+import io.skep.common.network.Subnet;
+import io.skep.common.text.DurationText;
 import io.skep.config.DaemonJsonCheck;
 import io.skep.http.JsonText;
 import io.skep.provision.inventory.InventoryHost.EngineKind;

@@ -1,7 +1,7 @@
 package io.skep.provision.inventory;
 
 import io.skep.apitypes.proxy.AcmeOptions;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlValue;
 import java.util.ArrayList;

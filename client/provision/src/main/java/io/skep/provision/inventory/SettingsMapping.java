@@ -1,7 +1,7 @@
 package io.skep.provision.inventory;
 
 import io.skep.certs.TextDecoder;
-import io.skep.common.DurationText;
+import io.skep.common.text.DurationText;
 import io.skep.http.JsonText;
 import io.skep.provision.inventory.ApiSettings.Value;
 import io.skep.yaml.YamlException;

@@ -3,7 +3,7 @@ package io.skep.provision.plan;
 import io.skep.apitypes.backup.BackupOverview;
 import io.skep.apitypes.proxy.AcmeStatus;
 import io.skep.apitypes.proxy.ProxyDetails;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.skep.provision.plan;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.provision.ssh.CanonicalAddress;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.skep.provision.plan;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.inventory.Inventory;

@@ -1,6 +1,6 @@
 package io.skep.provision.plan;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.util.Optional;
 import java.util.regex.Pattern;
 

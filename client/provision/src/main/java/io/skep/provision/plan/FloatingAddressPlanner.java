@@ -1,6 +1,6 @@
 package io.skep.provision.plan;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.provision.host.HostFacts;
 import io.skep.provision.host.MachineFacts.LinkSubnet;
 import io.skep.provision.inventory.Inventory;

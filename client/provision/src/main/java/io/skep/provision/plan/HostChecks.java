@@ -1,7 +1,7 @@
 package io.skep.provision.plan;
 
-import io.skep.common.JsonView;
-import io.skep.common.Subnet;
+import io.skep.common.json.JsonView;
+import io.skep.common.network.Subnet;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.LinuxDaemon;
 import io.skep.provision.host.MachineFacts;

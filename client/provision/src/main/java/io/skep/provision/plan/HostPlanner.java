@@ -1,6 +1,6 @@
 package io.skep.provision.plan;
 
-import io.skep.common.ReplicaPorts;
+import io.skep.common.volume.ReplicaPorts;
 import io.skep.provision.host.DaemonFacts;
 import io.skep.provision.host.FirewallRule;
 import io.skep.provision.host.HostFacts;

@@ -3,7 +3,7 @@ package io.skep.provision.plan;
 import io.skep.apitypes.proxy.ProxyChange;
 import io.skep.apitypes.proxy.ProxyDetails;
 import io.skep.apitypes.proxy.TunnelSettings;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.provision.host.FirewallRule;
 import io.skep.provision.inventory.Inventory;
 import io.skep.provision.inventory.InventoryHost;

@@ -1,6 +1,6 @@
 package io.skep.provision.plan;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.provision.host.HostFacts;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.skep.provision.ssh;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 
 /** The RFC 5952 form of IPv6 addresses, for comparing those that users, daemons and certificates write differently. */
 public final class CanonicalAddress {

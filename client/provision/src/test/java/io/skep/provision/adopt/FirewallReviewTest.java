@@ -3,7 +3,7 @@ package io.skep.provision.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.Finding;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

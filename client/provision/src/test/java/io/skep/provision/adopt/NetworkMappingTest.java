@@ -2,8 +2,8 @@ package io.skep.provision.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
-import io.skep.common.Subnet;
+import io.skep.common.json.JsonView;
+import io.skep.common.network.Subnet;
 import io.skep.http.BridgeNetworks;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.skep.provision.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.skep.provision.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.ReplicaPorts;
+import io.skep.common.volume.ReplicaPorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.skep.provision.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.provision.host.DaemonFacts;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -23,7 +23,7 @@ import io.skep.certs.tls.BoringSsl;
 import io.skep.certs.tls.BulkTuner;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
-import io.skep.common.HostAndPort;
+import io.skep.common.network.HostAndPort;
 import io.skep.wire.rpc.EagerParsingInterceptor;
 import java.io.IOException;
 import java.net.InetSocketAddress;

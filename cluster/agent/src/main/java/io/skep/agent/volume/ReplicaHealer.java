@@ -2,7 +2,7 @@ package io.skep.agent.volume;
 
 import io.skep.agent.exec.ReplicaDevice;
 import io.skep.agent.exec.ReplicaDevice.Checked;
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.wire.ReplicaHealth;
 import io.skep.wire.ReplicaOrder;
 import io.skep.wire.ReplicaPair;

@@ -1,8 +1,8 @@
 package io.skep.control.access;
 
 import com.google.protobuf.Message;
-import io.skep.common.CredentialMask;
 import io.skep.common.NodeCondition;
+import io.skep.common.container.CredentialMask;
 import io.skep.control.model.DumpFailure;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;

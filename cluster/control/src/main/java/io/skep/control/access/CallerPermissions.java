@@ -1,6 +1,6 @@
 package io.skep.control.access;
 
-import io.skep.common.Capabilities;
+import io.skep.common.container.Capabilities;
 import io.skep.common.label.StackLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.Access;

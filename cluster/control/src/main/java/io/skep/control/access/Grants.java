@@ -1,7 +1,7 @@
 package io.skep.control.access;
 
-import io.skep.common.Capabilities;
-import io.skep.common.EditDistance;
+import io.skep.common.container.Capabilities;
+import io.skep.common.text.EditDistance;
 import io.skep.control.model.HostOptionLabel;
 import java.util.Collection;
 import java.util.List;

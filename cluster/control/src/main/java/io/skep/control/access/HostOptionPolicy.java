@@ -8,7 +8,7 @@ import static io.skep.control.model.HostOptionLabel.PID;
 import static io.skep.control.model.HostOptionLabel.SECURITY_OPT;
 import static io.skep.control.model.HostOptionLabel.SHM_SIZE;
 
-import io.skep.common.CdiNames;
+import io.skep.common.container.CdiNames;
 import io.skep.control.model.HostOptionLabel;
 import io.skep.wire.HostOptions;
 import java.util.Map;

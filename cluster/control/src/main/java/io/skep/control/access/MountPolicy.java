@@ -1,7 +1,7 @@
 package io.skep.control.access;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.Driver;

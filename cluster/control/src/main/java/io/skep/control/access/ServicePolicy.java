@@ -2,7 +2,7 @@ package io.skep.control.access;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.skep.common.Capabilities;
+import io.skep.common.container.Capabilities;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.data.mount.ProtectedMounts;

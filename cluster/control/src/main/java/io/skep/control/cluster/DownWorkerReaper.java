@@ -1,6 +1,6 @@
 package io.skep.control.cluster;
 
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;

@@ -1,6 +1,6 @@
 package io.skep.control.cluster;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;

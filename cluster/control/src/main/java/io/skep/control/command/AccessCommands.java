@@ -1,7 +1,7 @@
 package io.skep.control.command;
 
-import io.skep.common.ControlCharacters;
 import io.skep.common.network.UserNames;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.Grants;
 import io.skep.control.access.login.CertificateUses;

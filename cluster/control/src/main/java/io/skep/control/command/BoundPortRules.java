@@ -1,6 +1,6 @@
 package io.skep.control.command;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;

@@ -1,7 +1,7 @@
 package io.skep.control.command;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.cluster.ClusterKeys;
 import io.skep.control.cluster.NetworkKeys;
 import io.skep.control.cluster.NodeCertificateExpiry;

@@ -1,6 +1,6 @@
 package io.skep.control.command;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;

@@ -1,6 +1,6 @@
 package io.skep.control.command;
 
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.control.deployment.image.ImageUpdatePlan;
 import io.skep.control.deployment.image.ImageUpdatePolicy;
 import io.skep.control.deployment.image.ImageWatches;

@@ -1,9 +1,9 @@
 package io.skep.control.command;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.EditDistance;
 import io.skep.common.label.LabelTarget;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ControlCharacters;
+import io.skep.common.text.EditDistance;
 import io.skep.control.deployment.image.ImageUpdatePolicy;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;

@@ -1,6 +1,6 @@
 package io.skep.control.command;
 
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;

@@ -1,8 +1,8 @@
 package io.skep.control.command;
 
 import io.skep.common.EngineException;
-import io.skep.common.Template;
-import io.skep.common.TemplateContext;
+import io.skep.common.template.Template;
+import io.skep.common.template.TemplateContext;
 import io.skep.control.model.CommandException;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.Mount;

@@ -2,7 +2,7 @@ package io.skep.control.command;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.ProtocolMessageEnum;
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Constraints;

@@ -1,7 +1,7 @@
 package io.skep.control.command;
 
 import com.google.protobuf.Message;
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.access.login.DashboardLogins;
 import io.skep.control.access.login.Person;
 import io.skep.control.access.login.UserCredential;

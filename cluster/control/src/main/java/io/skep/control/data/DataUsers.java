@@ -1,6 +1,6 @@
 package io.skep.control.data;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.ManagedBinds;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;

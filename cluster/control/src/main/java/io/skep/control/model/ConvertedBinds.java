@@ -1,8 +1,8 @@
 package io.skep.control.model;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;
 import io.skep.wire.ConvertedPath;

@@ -1,10 +1,10 @@
 package io.skep.control.model;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import io.skep.common.ByteSizes;
-import io.skep.common.CdiNames;
+import io.skep.common.container.CdiNames;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.network.ProxySyntax;
+import io.skep.common.text.ByteSizes;
 import io.skep.wire.HostOptions;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.skep.control.model;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.model.CommandException.Code;
 import io.skep.wire.HostOptions;
 import io.skep.wire.Service;

@@ -1,8 +1,8 @@
 package io.skep.control.model;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ControlCharacters;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;

@@ -1,6 +1,6 @@
 package io.skep.control.model;
 
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.store.ClusterState;
 import io.skep.wire.ServiceSpec;

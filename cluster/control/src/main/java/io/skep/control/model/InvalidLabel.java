@@ -1,6 +1,6 @@
 package io.skep.control.model;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.model.CommandException.Code;
 
 /** Builds the error for a label with an invalid value. */

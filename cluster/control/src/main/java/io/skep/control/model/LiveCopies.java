@@ -1,6 +1,6 @@
 package io.skep.control.model;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.StackUpdate.NodeWork;
 import io.skep.wire.StackUpdateOrBuilder;

@@ -1,6 +1,6 @@
 package io.skep.control.model;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.wire.HostOptions;
 import java.net.InetAddress;
 import java.util.regex.Matcher;

@@ -1,6 +1,6 @@
 package io.skep.control.model;
 
-import io.skep.common.CpuArchitecture;
+import io.skep.common.image.CpuArchitecture;
 import io.skep.wire.Placement;
 import io.skep.wire.Platform;
 import java.util.List;

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.skep.common.Digests;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.StackLabels;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.SpecFingerprint;

@@ -2,7 +2,7 @@ package io.skep.builder.dockerfile;
 
 import io.skep.builder.dockerfile.DockerfileCommand.CommandLine;
 import io.skep.builder.dockerfile.DockerfileCommand.KeyValue;
-import io.skep.common.GoDuration;
+import io.skep.common.text.GoDuration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package io.skep.builder.dockerfile;
 
-import io.skep.common.EditDistance;
+import io.skep.common.text.EditDistance;
 import java.util.Collection;
 import java.util.Locale;
 import java.util.function.UnaryOperator;

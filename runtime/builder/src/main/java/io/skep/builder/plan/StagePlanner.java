@@ -9,7 +9,7 @@ import io.skep.builder.dockerfile.ShellExpansion;
 import io.skep.builder.dockerfile.Stage;
 import io.skep.builder.plan.BuildPlan.HistoryEntry;
 import io.skep.builder.plan.BuildStep.Label;
-import io.skep.common.GoDuration;
+import io.skep.common.text.GoDuration;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package io.skep.engine.log;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.record.ContainerRecord;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;

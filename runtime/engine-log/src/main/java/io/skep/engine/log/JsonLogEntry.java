@@ -1,7 +1,7 @@
 package io.skep.engine.log;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;

@@ -1,7 +1,7 @@
 package io.skep.engine.log;
 
 import io.skep.common.EngineException;
-import io.skep.common.Template;
+import io.skep.common.template.Template;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.LogConfig;

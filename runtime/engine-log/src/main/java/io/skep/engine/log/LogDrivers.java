@@ -1,8 +1,8 @@
 package io.skep.engine.log;
 
 import io.netty.channel.EventLoopGroup;
-import io.skep.common.ByteSizes;
 import io.skep.common.EngineException;
+import io.skep.common.text.ByteSizes;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.LogConfig;
 import io.skep.linux.HostMachine;

@@ -1,6 +1,6 @@
 package io.skep.engine.log;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

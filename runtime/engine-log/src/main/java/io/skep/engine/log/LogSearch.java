@@ -1,7 +1,7 @@
 package io.skep.engine.log;
 
-import io.skep.common.OutputStreamKind;
 import io.skep.common.Times;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.record.LogFrame;
 import io.skep.engine.record.LogQuery;
 import io.skep.engine.record.LogSeries;

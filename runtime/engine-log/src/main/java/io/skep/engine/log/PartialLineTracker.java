@@ -1,6 +1,6 @@
 package io.skep.engine.log;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.UUID;

@@ -6,7 +6,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.skep.common.EngineException;
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.LogConfig;
 import java.io.IOException;

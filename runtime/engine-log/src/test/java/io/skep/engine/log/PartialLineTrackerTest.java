@@ -2,7 +2,7 @@ package io.skep.engine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.List;

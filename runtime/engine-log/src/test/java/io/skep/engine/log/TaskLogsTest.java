@@ -3,8 +3,8 @@ package io.skep.engine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.OutputStreamKind;
 import io.skep.common.Times;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.common.label.StackLabels;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.LogFrame;

@@ -1,7 +1,7 @@
 package io.skep.engine.container;
 
 import io.skep.common.EngineException;
-import io.skep.common.EnvironmentVariables;
+import io.skep.common.container.EnvironmentVariables;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.HealthConfig;

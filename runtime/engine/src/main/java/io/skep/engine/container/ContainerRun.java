@@ -1,7 +1,7 @@
 package io.skep.engine.container;
 
 import com.google.protobuf.Any;
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.containerd.ContainerdTasks;
 import io.skep.containerd.ContainerdTasks.Exit;
 import io.skep.containerd.ContainerdTasks.Streams;

@@ -2,8 +2,8 @@ package io.skep.engine.container;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
-import io.skep.common.EnvironmentVariables;
 import io.skep.common.Times;
+import io.skep.common.container.EnvironmentVariables;
 import io.skep.engine.device.NvidiaRuntime;
 import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gate.StartGate;

@@ -1,7 +1,7 @@
 package io.skep.engine.container;
 
 import io.skep.common.EngineException;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerStatus;
 

@@ -1,9 +1,9 @@
 package io.skep.engine.container;
 
 import io.skep.common.EngineException;
-import io.skep.common.OutputStreamKind;
 import io.skep.common.Times;
 import io.skep.common.Timings.Operation;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;

@@ -1,6 +1,6 @@
 package io.skep.engine.container;
 
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.containerd.Containerd;
 import io.skep.containerd.ContentStore;
 import io.skep.containerd.LayerStore;

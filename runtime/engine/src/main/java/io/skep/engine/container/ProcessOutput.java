@@ -1,6 +1,6 @@
 package io.skep.engine.container;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.log.ContainerLog;
 import io.skep.engine.log.LineSplitter;
 import io.skep.engine.log.LogLine;

@@ -3,7 +3,7 @@ package io.skep.engine.container;
 import com.google.protobuf.Any;
 import com.google.protobuf.FieldMask;
 import io.skep.common.EngineException;
-import io.skep.common.OciMount;
+import io.skep.common.container.OciMount;
 import io.skep.containerd.ContainerdTasks;
 import io.skep.containerd.containers.UpdateContainerRequest;
 import io.skep.containerd.tasktypes.Status;

@@ -1,6 +1,6 @@
 package io.skep.engine.copy;
 
-import io.skep.common.SpaceShortageException;
+import io.skep.common.volume.SpaceShortageException;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.skep.engine.copy;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.SpaceShortageException;
+import io.skep.common.volume.SpaceShortageException;
 import io.skep.engine.record.RefreshGreeting;
 import io.skep.engine.record.RefreshStep;
 import io.skep.engine.record.RoundEnd;

@@ -2,7 +2,7 @@ package io.skep.engine.copy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.linux.FileNames;
 import io.skep.linux.LinuxException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.skep.engine.device;
 
-import io.skep.common.CdiNames;
-import io.skep.common.EditDistance;
 import io.skep.common.EngineException;
+import io.skep.common.container.CdiNames;
+import io.skep.common.text.EditDistance;
 import io.skep.engine.record.DeviceRequest;
 import io.skep.engine.record.StringList;
 import java.nio.file.Path;

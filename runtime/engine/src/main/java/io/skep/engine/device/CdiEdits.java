@@ -1,6 +1,6 @@
 package io.skep.engine.device;
 
-import io.skep.common.OciMount;
+import io.skep.common.container.OciMount;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

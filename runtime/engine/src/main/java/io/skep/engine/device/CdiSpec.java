@@ -1,8 +1,8 @@
 package io.skep.engine.device;
 
 import io.skep.certs.TextDecoder;
-import io.skep.common.CdiNames;
-import io.skep.common.OciMount;
+import io.skep.common.container.CdiNames;
+import io.skep.common.container.OciMount;
 import io.skep.yaml.YamlException;
 import io.skep.yaml.YamlReader;
 import io.skep.yaml.YamlValue;

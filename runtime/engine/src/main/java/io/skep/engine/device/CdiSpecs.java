@@ -1,6 +1,6 @@
 package io.skep.engine.device;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.engine.record.DeviceRequest;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

@@ -1,6 +1,6 @@
 package io.skep.engine.gate;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
 import java.io.IOException;

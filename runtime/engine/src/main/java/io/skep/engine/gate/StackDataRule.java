@@ -1,6 +1,6 @@
 package io.skep.engine.gate;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.engine.gate.DataLocations.Location;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;

@@ -1,7 +1,7 @@
 package io.skep.engine.gate;
 
 import io.skep.common.EngineException;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.engine.record.MountPoint;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.skep.engine.gate;
 
-import io.skep.common.VolumeWriters;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.VolumeWriters;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;

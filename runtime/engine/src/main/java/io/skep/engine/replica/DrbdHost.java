@@ -1,7 +1,7 @@
 package io.skep.engine.replica;
 
-import io.skep.common.ReplicaPorts;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.ReplicaPorts;
 import io.skep.linux.KernelFile;
 import java.io.IOException;
 import java.io.InterruptedIOException;

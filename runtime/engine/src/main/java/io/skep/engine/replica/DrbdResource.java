@@ -1,6 +1,6 @@
 package io.skep.engine.replica;
 
-import io.skep.common.ReplicaPorts;
+import io.skep.common.volume.ReplicaPorts;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;

@@ -1,6 +1,6 @@
 package io.skep.engine.replica;
 
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.linux.FileStatus;
 import io.skep.linux.KernelFile;
 import io.skep.linux.OpenDirectory;

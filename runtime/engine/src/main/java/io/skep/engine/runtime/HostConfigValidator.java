@@ -1,7 +1,7 @@
 package io.skep.engine.runtime;
 
-import io.skep.common.Capabilities;
 import io.skep.common.EngineException;
+import io.skep.common.container.Capabilities;
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Resources;
 import java.util.List;

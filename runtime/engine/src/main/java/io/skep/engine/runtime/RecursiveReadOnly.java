@@ -1,6 +1,6 @@
 package io.skep.engine.runtime;
 
-import io.skep.common.OciMount;
+import io.skep.common.container.OciMount;
 import java.nio.file.Files;
 import java.nio.file.Path;
 

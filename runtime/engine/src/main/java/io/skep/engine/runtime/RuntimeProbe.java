@@ -1,6 +1,6 @@
 package io.skep.engine.runtime;
 
-import io.skep.common.OciMount;
+import io.skep.common.container.OciMount;
 import io.skep.engine.device.CdiEdits;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.HostConfig;

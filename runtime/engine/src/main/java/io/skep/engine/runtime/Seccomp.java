@@ -1,7 +1,7 @@
 package io.skep.engine.runtime;
 
 import io.skep.common.EngineException;
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,7 +1,7 @@
 package io.skep.engine.runtime;
 
 import io.skep.common.EngineException;
-import io.skep.common.OciMount;
+import io.skep.common.container.OciMount;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.HostConfig;

@@ -1,7 +1,7 @@
 package io.skep.engine.volume;
 
-import io.skep.common.JsonView;
-import io.skep.common.ShellWords;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.ShellWords;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

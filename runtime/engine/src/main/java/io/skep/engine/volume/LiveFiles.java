@@ -1,9 +1,9 @@
 package io.skep.engine.volume;
 
-import io.skep.common.ByteSizes;
 import io.skep.common.EngineException;
 import io.skep.common.files.DirectoryPage;
 import io.skep.common.files.VolumeEntry;
+import io.skep.common.text.ByteSizes;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.ConfinedRoot.Entry;
 import io.skep.engine.file.HostMounts;

@@ -1,8 +1,8 @@
 package io.skep.engine.volume;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.skep.common.CredentialMask;
 import io.skep.common.EngineException;
+import io.skep.common.container.CredentialMask;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.Volume;
 import io.skep.linux.AtomicFiles;

@@ -1,6 +1,6 @@
 package io.skep.engine.volume;
 
-import io.skep.common.OciMount;
+import io.skep.common.container.OciMount;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.MountedRoot;
 import io.skep.engine.record.ContainerRecord;

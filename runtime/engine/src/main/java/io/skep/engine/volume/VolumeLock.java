@@ -1,7 +1,7 @@
 package io.skep.engine.volume;
 
-import io.skep.common.ControlCharacters;
 import io.skep.common.EngineException;
+import io.skep.common.text.ControlCharacters;
 import io.skep.linux.HostMachine;
 import java.io.IOException;
 import java.io.OutputStream;

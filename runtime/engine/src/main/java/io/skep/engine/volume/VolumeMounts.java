@@ -2,7 +2,7 @@ package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
 import io.skep.common.MissingBindSourceException;
-import io.skep.common.OciMount;
+import io.skep.common.container.OciMount;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.ConfinedRoot.Entry;

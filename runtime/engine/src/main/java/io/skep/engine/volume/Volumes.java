@@ -2,8 +2,8 @@ package io.skep.engine.volume;
 
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
-import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.MountPoint;

@@ -1,6 +1,6 @@
 package io.skep.engine.workspace;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.common.label.SkepLabel;
 import io.skep.containerd.types.Mount;
 import io.skep.engine.container.Container;

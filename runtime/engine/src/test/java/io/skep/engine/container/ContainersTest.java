@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.EngineException;
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.containerd.ContainerdTasks;
 import io.skep.engine.log.LogOptions;
 import io.skep.engine.record.Config;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.EngineException.Kind;
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ExecConfig;
 import io.skep.engine.record.HostConfig;

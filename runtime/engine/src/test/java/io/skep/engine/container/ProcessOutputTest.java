@@ -2,7 +2,7 @@ package io.skep.engine.container;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.CountDownLatch;

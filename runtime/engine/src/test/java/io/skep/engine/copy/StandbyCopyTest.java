@@ -4,7 +4,7 @@ import static io.skep.engine.copy.TestTrees.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.SpaceShortageException;
+import io.skep.common.volume.SpaceShortageException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.foreign.Arena;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.EngineException;
-import io.skep.common.VolumeWriters;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.VolumeWriters;
 import io.skep.engine.gate.StartRefusal.Reason;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerStatus;

@@ -1,6 +1,6 @@
 package io.skep.image.distribution;
 
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.image.oci.Reference;
 import io.skep.linux.HostCertificates;
 import io.skep.linux.ReachableAddresses;

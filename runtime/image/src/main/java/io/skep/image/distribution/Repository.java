@@ -1,7 +1,7 @@
 package io.skep.image.distribution;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.image.distribution.DistributionClient.Endpoint;
 import io.skep.image.distribution.RegistryException.Kind;
 import io.skep.image.distribution.RegistryTransport.Body;

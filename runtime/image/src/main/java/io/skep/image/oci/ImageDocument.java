@@ -1,6 +1,6 @@
 package io.skep.image.oci;
 
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

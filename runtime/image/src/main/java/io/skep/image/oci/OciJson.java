@@ -2,7 +2,7 @@ package io.skep.image.oci;
 
 import io.avaje.json.stream.BytesJsonWriter;
 import io.avaje.json.stream.JsonStream;
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.skep.image.oci;
 
-import io.skep.common.CpuArchitecture;
+import io.skep.common.image.CpuArchitecture;
 import io.skep.linux.HostMachine;
 import java.io.IOException;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.skep.image.oci;
 
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
 import java.util.regex.Pattern;
 
 /**

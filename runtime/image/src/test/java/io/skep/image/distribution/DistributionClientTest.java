@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

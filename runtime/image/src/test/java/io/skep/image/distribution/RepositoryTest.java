@@ -4,7 +4,7 @@ import static io.skep.image.distribution.ScriptedRegistry.with;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.image.oci.Reference;
 import java.io.IOException;
 import java.io.InputStream;

@@ -11,7 +11,7 @@ import io.netty.handler.ssl.OpenSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.skep.certs.tls.TlsIdentity;
 import io.skep.certs.tls.TlsMaterial;
-import io.skep.common.RegistrySettings;
+import io.skep.common.image.RegistrySettings;
 import io.skep.linux.HostCertificates;
 import io.skep.linux.ReachableAddresses;
 import java.io.FilterInputStream;

@@ -3,7 +3,7 @@ package io.skep.image.oci;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.property.From;
 import io.skep.property.Generator;
 import io.skep.property.Generators;

@@ -1,6 +1,6 @@
 package io.skep.network.dns;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.skep.network.dns;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.linux.LinuxSockets;
 import io.skep.network.kernel.Conntrack;
 import io.skep.network.kernel.NetworkDiff;

@@ -1,6 +1,6 @@
 package io.skep.network.dns;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.skep.network.dns;
 
 import io.skep.common.NodeCondition;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.dns.UpstreamProbe.Result;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.skep.network.floating;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.Netlink;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.skep.network.kernel;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.Collection;

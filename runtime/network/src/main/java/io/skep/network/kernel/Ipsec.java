@@ -1,7 +1,7 @@
 package io.skep.network.kernel;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.Xfrm.Ports;
 import io.skep.network.kernel.Xfrm.SecurityAssociation;
 import io.skep.network.kernel.Xfrm.Selector;

@@ -1,6 +1,6 @@
 package io.skep.network.kernel;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxFiles;
 import io.skep.linux.LinuxSockets;

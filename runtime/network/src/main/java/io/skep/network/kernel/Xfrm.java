@@ -1,6 +1,6 @@
 package io.skep.network.kernel;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.linux.LinuxException;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.skep.network.overlay;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.PeerRecord;

@@ -1,6 +1,6 @@
 package io.skep.network.overlay;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.network.kernel.Ipsec;
 import java.net.InetAddress;

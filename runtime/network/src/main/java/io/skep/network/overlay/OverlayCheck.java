@@ -1,6 +1,6 @@
 package io.skep.network.overlay;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;

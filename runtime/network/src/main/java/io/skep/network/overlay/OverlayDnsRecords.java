@@ -1,7 +1,7 @@
 package io.skep.network.overlay;
 
-import io.skep.common.ComposeNames;
-import io.skep.common.Subnet;
+import io.skep.common.container.ComposeNames;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.wire.EndpointRecord;
 import java.net.InetAddress;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.skep.network.overlay;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.Bridges;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;

@@ -2,7 +2,7 @@ package io.skep.network.overlay;
 
 import static io.skep.network.overlay.PendingAcknowledgements.THIS_NODE;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.Gossip.Change;
 import io.skep.gossip.wire.EndpointRecord;

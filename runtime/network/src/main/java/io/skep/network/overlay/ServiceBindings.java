@@ -2,7 +2,7 @@ package io.skep.network.overlay;
 
 import static java.util.Objects.requireNonNull;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.wire.EndpointRecord;
 import io.skep.gossip.wire.PeerRecord;

@@ -2,7 +2,7 @@ package io.skep.network.probe;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.probe.PathProbe.Peer;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.skep.network.probe;
 
 import io.skep.common.NodeCondition;
-import io.skep.common.Subnet;
 import io.skep.common.network.FirewallAdvice;
 import io.skep.common.network.FirewallAdvice.Port;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.GossipNode;
 import io.skep.network.probe.PathProbe.Peer;
 import io.skep.network.probe.PathProbe.Replies;

@@ -1,6 +1,6 @@
 package io.skep.network.service;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.service.ServiceNetwork.Port;
 import java.net.Inet6Address;
 import java.net.InetAddress;

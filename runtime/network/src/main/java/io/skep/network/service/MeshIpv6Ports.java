@@ -1,6 +1,6 @@
 package io.skep.network.service;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.Nftables;
 import io.skep.network.kernel.NftablesComparison;

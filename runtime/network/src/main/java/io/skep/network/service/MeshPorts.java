@@ -2,7 +2,7 @@ package io.skep.network.service;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
 import io.skep.network.kernel.PortReservations;
 import java.io.Closeable;

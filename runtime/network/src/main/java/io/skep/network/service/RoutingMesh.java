@@ -1,7 +1,7 @@
 package io.skep.network.service;
 
 import io.skep.common.NodeConditions;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.HostVxlanLink;
 import io.skep.network.kernel.Netlink;
 import io.skep.network.kernel.NetworkDiff;

@@ -1,6 +1,6 @@
 package io.skep.network.service;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.skep.network.service;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.linux.LinuxException;
 import io.skep.linux.LinuxSockets;
 import io.skep.network.kernel.Netlink;

@@ -2,7 +2,7 @@ package io.skep.network.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

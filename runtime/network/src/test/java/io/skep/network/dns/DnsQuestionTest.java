@@ -2,7 +2,7 @@ package io.skep.network.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.property.Between;
 import io.skep.property.Length;
 import io.skep.property.Property;

@@ -3,7 +3,7 @@ package io.skep.network.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.NamespaceCommands;
 import io.skep.network.kernel.NetworkNamespace;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.skep.network.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.NodeCondition;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.dns.UpstreamProbe.Result;
 import java.net.InetAddress;
 import java.util.HashMap;

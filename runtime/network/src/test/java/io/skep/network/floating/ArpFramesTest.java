@@ -2,7 +2,7 @@ package io.skep.network.floating;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.floating.ElectionMessage.MessageType;
 import java.net.InetAddress;
 import java.util.Arrays;

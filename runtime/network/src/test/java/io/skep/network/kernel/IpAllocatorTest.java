@@ -2,7 +2,7 @@ package io.skep.network.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

@@ -3,7 +3,7 @@ package io.skep.network.kernel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;

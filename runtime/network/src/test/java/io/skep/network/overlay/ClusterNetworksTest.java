@@ -3,7 +3,7 @@ package io.skep.network.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NetworkNamespace;

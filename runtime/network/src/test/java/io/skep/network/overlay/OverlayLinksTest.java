@@ -2,7 +2,7 @@ package io.skep.network.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.TestHosts;
 import io.skep.network.kernel.Ipsec;
 import io.skep.network.kernel.NetworkDiff;

@@ -2,7 +2,7 @@ package io.skep.network.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.Pinger;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.gossip.Gossip;
 import io.skep.gossip.GossipNode;
 import io.skep.network.kernel.NamespaceCommands;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.NodeCondition;
 import io.skep.common.NodeConditions;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.network.kernel.Firewall;
 import io.skep.network.kernel.NetworkDiff;
 import io.skep.network.kernel.NftablesComparison;

@@ -2,7 +2,7 @@ package io.skep.network.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;

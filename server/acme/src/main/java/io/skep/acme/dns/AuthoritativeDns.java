@@ -1,6 +1,6 @@
 package io.skep.acme.dns;
 
-import io.skep.common.HostAndPort;
+import io.skep.common.network.HostAndPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.skep.acme.dns;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -1,7 +1,7 @@
 package io.skep.api.engine;
 
 import io.skep.api.backend.ClusterProvider;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;

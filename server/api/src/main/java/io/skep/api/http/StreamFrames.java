@@ -1,6 +1,6 @@
 package io.skep.api.http;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.engine.container.ProcessOutput;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

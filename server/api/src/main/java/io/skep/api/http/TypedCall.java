@@ -5,7 +5,7 @@ import io.skep.apitypes.Payload;
 import io.skep.apitypes.json.JsonField;
 import io.skep.apitypes.json.JsonMismatchException;
 import io.skep.apitypes.json.QueryParameters;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.skep.api.json;
 
 import io.skep.api.http.JsonOut;
 import io.skep.common.ApiVersion;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.engine.Engine;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.image.oci.ContentDescriptor;

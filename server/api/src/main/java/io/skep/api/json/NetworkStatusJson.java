@@ -1,7 +1,7 @@
 package io.skep.api.json;
 
 import io.skep.api.http.JsonOut;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.engine.record.NetworkIpamConfig;
 import io.skep.engine.record.NetworkRecord;
 import io.skep.store.ClusterState;

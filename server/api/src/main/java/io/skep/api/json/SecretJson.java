@@ -2,7 +2,7 @@ package io.skep.api.json;
 
 import io.skep.api.http.JsonIn;
 import io.skep.api.http.JsonOut;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.wire.Config;
 import io.skep.wire.ConfigSpec;
 import io.skep.wire.Driver;

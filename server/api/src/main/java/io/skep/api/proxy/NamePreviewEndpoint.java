@@ -9,7 +9,7 @@ import io.skep.api.json.ServiceJson;
 import io.skep.apitypes.proxy.HttpsProxyRoutes;
 import io.skep.apitypes.proxy.NamePreview;
 import io.skep.common.ApiVersion;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.control.network.exposure.ExposureDiff;
 import io.skep.control.network.exposure.ExposureWarnings;
 import io.skep.control.network.exposure.NameChange;

@@ -15,7 +15,7 @@ import io.skep.api.http.Router;
 import io.skep.api.json.RecordJson;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.Engine;

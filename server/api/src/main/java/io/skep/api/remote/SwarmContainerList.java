@@ -12,7 +12,7 @@ import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
 import io.skep.api.json.ContainerJson;
 import io.skep.common.ApiVersion;
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.engine.record.ContainerRecord;

@@ -5,7 +5,7 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.cluster.DeclaredSettings;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.yaml.YamlReader;

@@ -15,7 +15,7 @@ import io.skep.apitypes.update.ImageUpdateRoutes;
 import io.skep.apitypes.update.RequestedImageChecks;
 import io.skep.apitypes.update.StartedImageUpdate;
 import io.skep.apitypes.update.WatchedImage;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.control.deployment.image.ImageUpdatePlan;
 import io.skep.control.deployment.image.ImageUpdatePolicy;
 import io.skep.control.deployment.image.UpdateOutlook;

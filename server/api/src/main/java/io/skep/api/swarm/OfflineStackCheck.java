@@ -5,7 +5,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.stack.StackCheckRequest;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.manager.DryRun;
 import java.io.IOException;
 import java.time.Instant;

@@ -14,7 +14,7 @@ import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.VolumeSurveyor;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.backup.mount.MountCoverage;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.command.LabelSpelling;
 import io.skep.control.data.ledger.DataPlacementWarnings;

@@ -10,7 +10,7 @@ import io.skep.apitypes.status.NetworkCheckReport;
 import io.skep.apitypes.status.NetworkCheckReport.DifferenceCode;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.NodeCondition;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;

@@ -12,7 +12,7 @@ import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.apitypes.cluster.PendingChange;
 import io.skep.apitypes.cluster.PendingChange.Code;
 import io.skep.apitypes.cluster.SettingCalls;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.control.access.login.AppLogins;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;

@@ -8,7 +8,7 @@ import io.skep.api.http.Router;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
 import io.skep.apitypes.status.StatusRoutes;
-import io.skep.common.EditDistance;
+import io.skep.common.text.EditDistance;
 import io.skep.control.status.explain.Explainer;
 import io.skep.control.status.explain.RouteExplainer;
 import io.skep.store.ClusterState;

@@ -3,7 +3,7 @@ package io.skep.api.usage;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.usage.AppAvailability;
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.wire.AvailabilitySpan;
 import io.skep.wire.AvailabilitySpan.State;
 import io.skep.wire.AvailabilitySubject;

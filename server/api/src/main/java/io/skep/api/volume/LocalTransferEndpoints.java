@@ -9,7 +9,7 @@ import io.skep.apitypes.volume.LocalVolumeCalls;
 import io.skep.apitypes.volume.VolumeExportQuery;
 import io.skep.apitypes.volume.VolumeImportQuery;
 import io.skep.common.EngineException;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.VolumeUsers;

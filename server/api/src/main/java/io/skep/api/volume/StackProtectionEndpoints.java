@@ -6,7 +6,7 @@ import io.skep.api.volume.NodeContents.PlaceOnNode;
 import io.skep.apitypes.volume.ProtectionDetails;
 import io.skep.apitypes.volume.ProtectionRequest;
 import io.skep.apitypes.volume.StackProtectionRoutes;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.protect.ProtectionCommands;
 import io.skep.control.data.protect.ProtectionOptions;
 import io.skep.control.data.protect.ProtectionScope;

@@ -1,6 +1,6 @@
 package io.skep.api.volume;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;

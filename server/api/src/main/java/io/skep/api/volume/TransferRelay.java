@@ -2,7 +2,7 @@ package io.skep.api.volume;
 
 import io.skep.api.http.DuplexStream;
 import io.skep.apitypes.volume.ImportedVolume;
-import io.skep.common.TransferFrame;
+import io.skep.common.volume.TransferFrame;
 import io.skep.manager.LeasedActivity;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.skep.api.volume;
 
 import io.skep.api.http.DuplexStream;
-import io.skep.common.ByteSizes;
 import io.skep.common.EngineException;
-import io.skep.common.TransferFrame;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.volume.TransferFrame;
 import io.skep.engine.copy.TreeSize;
 import java.io.IOException;
 import java.io.InputStream;

@@ -6,7 +6,7 @@ import io.skep.api.backend.ObjectLookup;
 import io.skep.api.http.ApiException;
 import io.skep.api.volume.NodeVolumes.Inventory;
 import io.skep.apitypes.volume.RemovedData;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.activity.Activity;

@@ -18,7 +18,7 @@ import io.skep.api.http.Router;
 import io.skep.api.system.EventBuffer;
 import io.skep.certs.swarm.RootCertificateAuthority;
 import io.skep.common.Digests;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.wire.AccessRule;
 import io.skep.wire.ApiCaller;
 import io.skep.wire.Command;

@@ -8,7 +8,7 @@ import io.skep.api.EngineFixture;
 import io.skep.api.PlainRegistry;
 import io.skep.api.SocketApi;
 import io.skep.common.Digests;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.image.Compression;
 import io.skep.image.oci.OciJson;
 import java.io.IOException;

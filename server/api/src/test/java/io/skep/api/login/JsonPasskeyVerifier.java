@@ -4,7 +4,7 @@ import io.skep.api.http.JsonIn;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.dashboard.SessionCalls;
 import io.skep.apitypes.json.JsonMismatchException;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.control.access.login.DashboardSite;
 import io.skep.wire.Passkey;
 import java.io.UncheckedIOException;

@@ -14,7 +14,7 @@ import com.google.protobuf.ByteString;
 import io.skep.apitypes.None;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.json.JsonField;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.HashSet;

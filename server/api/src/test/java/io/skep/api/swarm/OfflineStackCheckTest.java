@@ -3,7 +3,7 @@ package io.skep.api.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.AdoptionFindings;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;

@@ -7,7 +7,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.backup.restic.ResticSnapshot;
 import io.skep.backup.restic.SnapshotFacts;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.volume.BackupRecords;
 import io.skep.wire.BackupOrigin;
 import io.skep.wire.BackupVerdict;

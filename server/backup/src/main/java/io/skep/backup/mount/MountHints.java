@@ -1,9 +1,9 @@
 package io.skep.backup.mount;
 
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;

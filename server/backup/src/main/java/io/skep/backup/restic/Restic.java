@@ -1,8 +1,8 @@
 package io.skep.backup.restic;
 
 import io.skep.certs.PrivateFiles;
-import io.skep.common.JsonTree;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonTree;
+import io.skep.common.json.JsonView;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.AvailableMemory;
 import io.skep.wire.BackupRepository;

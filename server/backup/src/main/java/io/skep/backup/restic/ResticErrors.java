@@ -1,8 +1,8 @@
 package io.skep.backup.restic;
 
 import io.skep.backup.restic.ResticException.Kind;
-import io.skep.common.ControlCharacters;
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
+import io.skep.common.text.ControlCharacters;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

@@ -1,8 +1,8 @@
 package io.skep.backup.restic;
 
 import io.skep.common.EngineException;
-import io.skep.common.JsonView;
 import io.skep.common.files.VolumeEntry;
+import io.skep.common.json.JsonView;
 import io.skep.wire.BackupRepository;
 import java.io.BufferedReader;
 import java.io.IOException;

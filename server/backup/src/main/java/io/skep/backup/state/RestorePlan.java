@@ -3,7 +3,7 @@ package io.skep.backup.state;
 import io.skep.backup.file.BackupContents;
 import io.skep.backup.file.BackupContents.Item;
 import io.skep.backup.file.StateBackup;
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;

@@ -1,7 +1,7 @@
 package io.skep.daemon.adopt;
 
-import io.skep.common.JsonView;
 import io.skep.common.adopt.MovedVolume;
+import io.skep.common.json.JsonView;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.volume.Volumes;

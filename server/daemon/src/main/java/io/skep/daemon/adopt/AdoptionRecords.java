@@ -1,8 +1,8 @@
 package io.skep.daemon.adopt;
 
 import io.skep.certs.PrivateFiles;
-import io.skep.common.JsonView;
 import io.skep.common.adopt.AdoptionStage;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;

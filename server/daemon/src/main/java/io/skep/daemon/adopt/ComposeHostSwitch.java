@@ -6,9 +6,9 @@ import static io.skep.apitypes.finding.AdoptionFindings.warning;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.JsonView;
 import io.skep.common.adopt.AdoptionRequest;
 import io.skep.common.adopt.AdoptionStage;
+import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
 import io.skep.config.Configuration;
 import io.skep.http.BridgeNetworks;

@@ -1,6 +1,6 @@
 package io.skep.daemon.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.engine.Engine;
 import io.skep.engine.record.CreateNetwork;
 import io.skep.engine.record.CreateVolume;

@@ -1,7 +1,7 @@
 package io.skep.daemon.adopt;
 
 import io.skep.certs.PrivateFiles;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.engine.volume.DockerDataRoot;
 import io.skep.http.JsonText;
 import java.io.IOException;

@@ -6,8 +6,8 @@ import static io.skep.apitypes.finding.AdoptionFindings.warning;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.ByteSizes;
 import io.skep.linux.SearchPath;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.skep.daemon.adopt;
 
 import io.skep.certs.PrivateFiles;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.nio.file.Files;

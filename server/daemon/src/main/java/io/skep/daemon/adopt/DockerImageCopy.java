@@ -1,7 +1,7 @@
 package io.skep.daemon.adopt;
 
 import io.skep.common.EngineException;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.DockerSnapshot;

@@ -6,10 +6,10 @@ import static io.skep.apitypes.finding.AdoptionFindings.warning;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.ByteSizes;
-import io.skep.common.JsonView;
 import io.skep.common.adopt.MovedVolume;
 import io.skep.common.adopt.ReturnRequest;
+import io.skep.common.json.JsonView;
+import io.skep.common.text.ByteSizes;
 import io.skep.engine.volume.Volumes;
 import io.skep.http.DockerSnapshot;
 import io.skep.linux.SearchPath;

@@ -4,7 +4,7 @@ import static io.skep.apitypes.finding.AdoptionFindings.warning;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;

@@ -4,7 +4,7 @@ import static io.skep.apitypes.finding.AdoptionFindings.warning;
 
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

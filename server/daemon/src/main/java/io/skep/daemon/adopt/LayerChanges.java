@@ -1,6 +1,6 @@
 package io.skep.daemon.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

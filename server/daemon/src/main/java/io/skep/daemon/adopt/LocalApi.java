@@ -1,6 +1,6 @@
 package io.skep.daemon.adopt;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
 import io.skep.http.DockerSnapshot;

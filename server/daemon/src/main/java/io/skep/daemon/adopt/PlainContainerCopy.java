@@ -8,7 +8,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.certs.PrivateFiles;
 import io.skep.common.ApiVersion;
 import io.skep.common.EngineException;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.engine.log.LogDrivers;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.runtime.HostConfigValidator;

@@ -2,8 +2,8 @@ package io.skep.daemon.adopt;
 
 import io.skep.apitypes.ErrorResponse;
 import io.skep.certs.PrivateFiles;
-import io.skep.common.JsonView;
-import io.skep.common.MountLabels;
+import io.skep.common.json.JsonView;
+import io.skep.common.volume.MountLabels;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiExchange;
 import io.skep.http.ApiRequest;

@@ -3,8 +3,8 @@ package io.skep.daemon.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.JsonView;
 import io.skep.common.adopt.MovedVolume;
+import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import io.skep.linux.AtomicFiles;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.skep.daemon.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.util.List;

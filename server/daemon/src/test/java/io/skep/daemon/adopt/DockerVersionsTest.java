@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.apitypes.finding.AdoptionFindings;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
 import java.util.List;

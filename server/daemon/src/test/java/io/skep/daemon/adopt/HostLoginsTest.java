@@ -3,7 +3,7 @@ package io.skep.daemon.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.Finding;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;

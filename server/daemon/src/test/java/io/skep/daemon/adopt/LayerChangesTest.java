@@ -2,7 +2,7 @@ package io.skep.daemon.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.daemon.adopt.LayerChanges.Part;
 import java.math.BigDecimal;
 import java.util.List;

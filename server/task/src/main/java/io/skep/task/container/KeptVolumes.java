@@ -1,8 +1,8 @@
 package io.skep.task.container;
 
 import com.google.protobuf.Timestamp;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.record.ContainerStatus;

@@ -2,7 +2,7 @@ package io.skep.task.container;
 
 import com.google.protobuf.ByteString;
 import io.skep.common.EngineException;
-import io.skep.common.Template;
+import io.skep.common.template.Template;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.Mount;
 import io.skep.linux.AtomicFiles;

@@ -1,8 +1,8 @@
 package io.skep.task.container;
 
 import io.skep.common.EngineException;
-import io.skep.common.Template;
-import io.skep.common.TemplateContext;
+import io.skep.common.template.Template;
+import io.skep.common.template.TemplateContext;
 import io.skep.wire.Task;
 import java.util.Map;
 

@@ -4,7 +4,7 @@ import io.grpc.Context;
 import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.common.EngineException;
-import io.skep.common.SpaceShortageException;
+import io.skep.common.volume.SpaceShortageException;
 import io.skep.control.model.DumpFailure;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;

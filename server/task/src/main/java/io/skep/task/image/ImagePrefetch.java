@@ -1,8 +1,8 @@
 package io.skep.task.image;
 
 import io.skep.agent.exec.VolumeOperator;
-import io.skep.common.DownloadProgress;
 import io.skep.common.EngineException;
+import io.skep.common.image.DownloadProgress;
 import io.skep.image.ImageProgress;
 import io.skep.wire.VolumeOperation;
 import io.skep.wire.VolumeProgress;

@@ -1,6 +1,6 @@
 package io.skep.task.network;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.ComposeBehaviour;
 import io.skep.control.model.TaskPorts;
 import io.skep.network.TaskDnsNames;

@@ -1,7 +1,7 @@
 package io.skep.task.network;
 
 import io.skep.common.EngineException;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.TaskPorts;
 import io.skep.network.Networks;
 import io.skep.network.SandboxIsolation;

@@ -2,8 +2,8 @@ package io.skep.task.observer;
 
 import io.skep.agent.exec.TaskFailure;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.engine.container.Container;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;

@@ -1,8 +1,8 @@
 package io.skep.task.observer;
 
-import io.skep.common.Capabilities;
 import io.skep.common.EngineException;
-import io.skep.common.Subnet;
+import io.skep.common.container.Capabilities;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.TaskPorts;
 import io.skep.engine.container.Container;

@@ -7,7 +7,7 @@ import io.skep.api.contract.JsonShape;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.Payload;
 import io.skep.apitypes.json.JsonEncoder;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import io.skep.apitypes.ErrorResponse;
 import io.skep.apitypes.Payload;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.json.JsonField;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.ParameterizedType;

@@ -2,7 +2,7 @@ package io.skep.e2e.contract;
 
 import io.skep.api.SocketApi;
 import io.skep.api.contract.JsonShape;
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;

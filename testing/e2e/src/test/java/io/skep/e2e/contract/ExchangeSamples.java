@@ -6,7 +6,7 @@ import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.skep.api.contract.Contract;
 import io.skep.api.contract.JsonShape;
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
 import io.skep.http.JsonText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

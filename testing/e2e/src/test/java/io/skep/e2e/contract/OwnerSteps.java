@@ -1,7 +1,7 @@
 package io.skep.e2e.contract;
 
 import io.skep.api.contract.JsonShape;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;
 import io.skep.e2e.lab.Shell;

@@ -2,7 +2,7 @@ package io.skep.e2e.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;

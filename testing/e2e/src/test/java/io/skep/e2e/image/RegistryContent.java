@@ -3,7 +3,7 @@ package io.skep.e2e.image;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.skep.common.Digests;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.image.oci.OciPlatform;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.skep.certs.swarm.NodeCredentialStore;
 import io.skep.certs.swarm.NodeCredentials;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;

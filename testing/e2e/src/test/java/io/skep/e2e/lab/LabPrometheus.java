@@ -1,6 +1,6 @@
 package io.skep.e2e.lab;
 
-import io.skep.common.JsonTree;
+import io.skep.common.json.JsonTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

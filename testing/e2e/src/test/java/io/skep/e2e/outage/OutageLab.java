@@ -3,7 +3,7 @@ package io.skep.e2e.outage;
 import io.skep.apitypes.finding.StatusEntry;
 import io.skep.apitypes.json.JsonDecoder;
 import io.skep.apitypes.status.StatusReport;
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.HttpsConnection;
 import io.skep.e2e.lab.Lab;

@@ -2,7 +2,7 @@ package io.skep.e2e.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.EngineKind;
 import io.skep.e2e.lab.Lab;

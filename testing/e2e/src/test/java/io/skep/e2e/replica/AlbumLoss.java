@@ -2,7 +2,7 @@ package io.skep.e2e.replica;
 
 import static io.skep.e2e.replica.GuestCampaign.require;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.replica.AlbumClient.Upload;
 import java.time.Instant;
 import java.util.List;

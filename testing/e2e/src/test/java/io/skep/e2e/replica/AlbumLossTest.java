@@ -2,7 +2,7 @@ package io.skep.e2e.replica;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.replica.AlbumClient.Upload;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

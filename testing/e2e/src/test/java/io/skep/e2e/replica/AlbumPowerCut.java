@@ -4,7 +4,7 @@ import static io.skep.e2e.replica.AlbumCampaign.SETTLED;
 import static io.skep.e2e.replica.GuestCampaign.log;
 import static io.skep.e2e.replica.GuestCampaign.require;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.UmlLab;
 import io.skep.e2e.replica.AlbumClient.Upload;

@@ -2,7 +2,7 @@ package io.skep.e2e.replica;
 
 import static io.skep.e2e.replica.GuestCampaign.log;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.Shell;
 import io.skep.e2e.lab.UmlLab;
 import io.skep.e2e.replica.AlbumRound.Loss;

@@ -1,6 +1,6 @@
 package io.skep.e2e.replica;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Shell;
 import io.skep.e2e.lab.SkepCli;

@@ -2,7 +2,7 @@ package io.skep.e2e.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.RegistryLogins;
 import io.skep.compose.deploy.StackApi;

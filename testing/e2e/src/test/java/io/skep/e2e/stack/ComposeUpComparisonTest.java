@@ -3,7 +3,7 @@ package io.skep.e2e.stack;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.EngineKind;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;

@@ -2,7 +2,7 @@ package io.skep.e2e.stack;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.Shell;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.skep.e2e.stack;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.http.JsonText;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.skep.e2e.storage;
 
-import io.skep.common.OldDataAdvice;
+import io.skep.common.volume.OldDataAdvice;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.LabHost;
 import io.skep.e2e.lab.LabSwarm;

@@ -3,7 +3,7 @@ package io.skep.e2e.unattended;
 import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.JsonView;
+import io.skep.common.json.JsonView;
 import io.skep.e2e.lab.Await;
 import io.skep.e2e.lab.Lab;
 import io.skep.e2e.lab.LabHost;

@@ -4,7 +4,7 @@ import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.agent.transport.ManagerTransport;
-import io.skep.common.SharedVolumeTerms;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.simulation.cluster.SimulatedEngine.Container;
 import io.skep.simulation.environment.SimulatedProcess;
 import io.skep.simulation.invariants.VolumePredicates;

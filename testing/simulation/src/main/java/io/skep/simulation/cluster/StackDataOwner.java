@@ -1,8 +1,8 @@
 package io.skep.simulation.cluster;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.simulation.workload.Action;
 import io.skep.simulation.workload.SpecGenerator;

@@ -1,6 +1,6 @@
 package io.skep.simulation.invariants;
 
-import io.skep.common.DurationText;
+import io.skep.common.text.DurationText;
 import io.skep.simulation.environment.ViolationRecorder;
 import io.skep.simulation.environment.VirtualTime;
 import io.skep.store.ClusterState;

@@ -1,7 +1,7 @@
 package io.skep.simulation.workload;
 
-import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.simulation.environment.SimulatedVolumes;
 import io.skep.store.ClusterState;

@@ -1,6 +1,6 @@
 package io.skep.control.data.activity;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.activity.ConflictTable.Decision;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;

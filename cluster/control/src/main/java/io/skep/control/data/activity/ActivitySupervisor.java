@@ -1,7 +1,7 @@
 package io.skep.control.data.activity;
 
 import com.google.protobuf.Message;
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.model.Loop;
 import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;

@@ -1,7 +1,7 @@
 package io.skep.control.data.backup;
 
-import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.Activity;

@@ -2,8 +2,8 @@ package io.skep.control.data.bind;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.volume.DataMount;
 import io.skep.control.data.volume.NodeSelection;

@@ -2,8 +2,8 @@ package io.skep.control.data.bind;
 
 import io.skep.apitypes.finding.TaskEnd;
 import io.skep.apitypes.finding.TaskEndReason;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.store.ClusterState;

@@ -1,8 +1,8 @@
 package io.skep.control.data.bind;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.ManagedBinds;

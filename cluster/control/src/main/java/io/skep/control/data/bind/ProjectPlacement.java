@@ -2,10 +2,10 @@ package io.skep.control.data.bind;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.MountLabels;
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.volume.NodeSelection;

@@ -1,6 +1,6 @@
 package io.skep.control.data.ledger;
 
-import static io.skep.common.ShellWords.quote;
+import static io.skep.common.text.ShellWords.quote;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.data.DataRecords;

@@ -1,6 +1,6 @@
 package io.skep.control.data.ledger;
 
-import io.skep.common.ReferenceGrammar;
+import io.skep.common.image.ReferenceGrammar;
 import io.skep.common.label.StackLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.volume.DataMount;

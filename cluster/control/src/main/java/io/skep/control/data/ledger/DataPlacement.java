@@ -2,8 +2,8 @@ package io.skep.control.data.ledger;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.bind.BindSources;
 import io.skep.control.data.mount.MountData;

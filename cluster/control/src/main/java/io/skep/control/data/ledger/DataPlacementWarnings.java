@@ -1,6 +1,6 @@
 package io.skep.control.data.ledger;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.volume.DataMount;
 import io.skep.control.data.volume.VolumeObstacle;

@@ -1,6 +1,6 @@
 package io.skep.control.data.ledger;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;
 import io.skep.store.Commit;

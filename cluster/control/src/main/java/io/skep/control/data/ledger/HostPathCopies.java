@@ -1,7 +1,7 @@
 package io.skep.control.data.ledger;
 
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.bind.BindSources;
 import io.skep.control.data.volume.DataMount;

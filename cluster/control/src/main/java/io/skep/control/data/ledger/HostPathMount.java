@@ -1,7 +1,7 @@
 package io.skep.control.data.ledger;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;

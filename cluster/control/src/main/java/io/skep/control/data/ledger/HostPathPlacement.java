@@ -2,9 +2,9 @@ package io.skep.control.data.ledger;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.MountLabels;
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.volume.VolumeObstacle;
 import io.skep.control.data.volume.VolumePlacement;

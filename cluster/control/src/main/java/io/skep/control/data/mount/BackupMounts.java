@@ -1,8 +1,8 @@
 package io.skep.control.data.mount;
 
-import io.skep.common.AnonymousVolumeNames;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.AnonymousVolumeNames;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.pin.BackupMountPinner;
 import io.skep.control.data.volume.AnonymousVolumes;
 import io.skep.control.model.CommandException;

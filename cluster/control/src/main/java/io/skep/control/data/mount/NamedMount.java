@@ -1,11 +1,11 @@
 package io.skep.control.data.mount;
 
-import io.skep.common.AnonymousVolumeNames;
 import io.skep.common.EngineException;
-import io.skep.common.MountLabels;
-import io.skep.common.SharedVolumeTerms;
-import io.skep.common.TemplateContext;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.template.TemplateContext;
+import io.skep.common.volume.AnonymousVolumeNames;
+import io.skep.common.volume.MountLabels;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.data.volume.AnonymousVolumes;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;

@@ -1,7 +1,7 @@
 package io.skep.control.data.mount;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.model.TaskAnnotations;
 import io.skep.store.ClusterState;
 import io.skep.wire.Annotations;

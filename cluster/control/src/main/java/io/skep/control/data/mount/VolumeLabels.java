@@ -1,9 +1,9 @@
 package io.skep.control.data.mount;
 
-import io.skep.common.MountLabels;
-import io.skep.common.SharedVolumeTerms;
-import io.skep.common.VolumeWriters;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
+import io.skep.common.volume.SharedVolumeTerms;
+import io.skep.common.volume.VolumeWriters;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.wire.Mount;

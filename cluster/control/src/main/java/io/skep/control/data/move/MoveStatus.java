@@ -1,6 +1,6 @@
 package io.skep.control.data.move;
 
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.volume.Move;
 import io.skep.control.data.volume.VolumeRecords;

@@ -1,7 +1,7 @@
 package io.skep.control.data.move;
 
 import io.skep.apitypes.finding.Finding.Subject;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityConflict;

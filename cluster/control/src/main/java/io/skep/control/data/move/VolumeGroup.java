@@ -1,6 +1,6 @@
 package io.skep.control.data.move;
 
-import io.skep.common.OldDataAdvice;
+import io.skep.common.volume.OldDataAdvice;
 import io.skep.control.data.volume.BackupRecords;
 import io.skep.control.data.volume.HostPathMoves;
 import io.skep.control.data.volume.Move;

@@ -1,6 +1,6 @@
 package io.skep.control.data.node;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.rename.VolumeRenames;
 import io.skep.control.data.replica.PeriodicOperations;

@@ -1,8 +1,8 @@
 package io.skep.control.data.pin;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.mount.BackupMounts;

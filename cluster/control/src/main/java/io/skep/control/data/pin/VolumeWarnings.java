@@ -1,7 +1,7 @@
 package io.skep.control.data.pin;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.volume.VolumeRecords;

@@ -1,6 +1,6 @@
 package io.skep.control.data.protect;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.MountData;

@@ -1,7 +1,7 @@
 package io.skep.control.data.protect;
 
-import io.skep.common.MountLabels;
 import io.skep.common.files.ShippedFiles;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.activity.ActivityLeases;
 import io.skep.control.data.activity.Holds;

@@ -1,9 +1,9 @@
 package io.skep.control.data.protect;
 
-import io.skep.common.DurationText;
-import io.skep.common.HumanDuration;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.DurationText;
+import io.skep.common.text.HumanDuration;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
 import io.skep.control.model.ProtoTimes;

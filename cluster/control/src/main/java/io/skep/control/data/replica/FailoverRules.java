@@ -1,7 +1,7 @@
 package io.skep.control.data.replica;
 
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.move.MoveTargetCheck;

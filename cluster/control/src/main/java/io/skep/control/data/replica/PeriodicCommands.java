@@ -1,7 +1,7 @@
 package io.skep.control.data.replica;
 
-import io.skep.common.MountLabels;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;

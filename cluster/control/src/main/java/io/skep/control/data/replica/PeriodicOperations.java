@@ -1,6 +1,6 @@
 package io.skep.control.data.replica;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.ProtoTimes;

@@ -1,7 +1,7 @@
 package io.skep.control.data.replica;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.HumanDuration;
+import io.skep.common.text.ControlCharacters;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;

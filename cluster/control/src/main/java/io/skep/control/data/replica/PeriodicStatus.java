@@ -1,6 +1,6 @@
 package io.skep.control.data.replica;
 
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.store.ClusterState;

@@ -1,6 +1,6 @@
 package io.skep.control.data.replica;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.RecordedActivities;
 import io.skep.control.data.volume.BackupRecords;

@@ -1,6 +1,6 @@
 package io.skep.control.data.replica;
 
-import io.skep.common.ReplicaPorts;
+import io.skep.common.volume.ReplicaPorts;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityConflict;

@@ -2,7 +2,7 @@ package io.skep.control.data.replica;
 
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
-import io.skep.common.ReplicaPorts;
+import io.skep.common.volume.ReplicaPorts;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;

@@ -1,6 +1,6 @@
 package io.skep.control.data.replica;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.wire.Node;
 import io.skep.wire.ReplicationSupport;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.skep.control.data.verdict;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.bind.BindSources;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.volume.DataArchitecture;

@@ -1,9 +1,9 @@
 package io.skep.control.data.verdict;
 
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.replica.SyncSupport;
 import io.skep.control.data.volume.Replicas;

@@ -7,7 +7,7 @@ import io.skep.apitypes.balance.LossForecast.AppOutcome;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.BoundPorts;

@@ -1,8 +1,8 @@
 package io.skep.control.data.volume;
 
-import io.skep.common.AnonymousVolumeNames;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.AnonymousVolumeNames;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;

@@ -1,6 +1,6 @@
 package io.skep.control.data.volume;
 
-import io.skep.common.CpuArchitecture;
+import io.skep.common.image.CpuArchitecture;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.skep.control.data.volume;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;

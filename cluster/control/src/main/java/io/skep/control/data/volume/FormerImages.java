@@ -1,6 +1,6 @@
 package io.skep.control.data.volume;
 
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;

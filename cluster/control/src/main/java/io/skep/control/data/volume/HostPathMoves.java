@@ -1,9 +1,9 @@
 package io.skep.control.data.volume;
 
-import io.skep.common.MountLabels;
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.mount.BackupMounts;

@@ -1,10 +1,10 @@
 package io.skep.control.data.volume;
 
-import io.skep.common.AnonymousVolumeNames;
-import io.skep.common.ImageVolumeChange;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.AnonymousVolumeNames;
+import io.skep.common.volume.ImageVolumeChange;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;

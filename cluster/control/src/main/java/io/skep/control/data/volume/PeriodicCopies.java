@@ -2,7 +2,7 @@ package io.skep.control.data.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.activity.Holds;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;

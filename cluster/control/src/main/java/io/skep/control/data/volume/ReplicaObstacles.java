@@ -2,8 +2,8 @@ package io.skep.control.data.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.OldDataAdvice;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.OldDataAdvice;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;

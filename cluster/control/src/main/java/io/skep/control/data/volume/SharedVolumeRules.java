@@ -2,8 +2,8 @@ package io.skep.control.data.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.SharedVolumeTerms;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;

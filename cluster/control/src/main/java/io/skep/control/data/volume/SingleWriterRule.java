@@ -2,7 +2,7 @@ package io.skep.control.data.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.VolumeWriters;
+import io.skep.common.volume.VolumeWriters;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.NodeCapabilities;

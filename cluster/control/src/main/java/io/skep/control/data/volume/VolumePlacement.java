@@ -2,9 +2,9 @@ package io.skep.control.data.volume;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.OldDataAdvice;
-import io.skep.common.ShellWords;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.ShellWords;
+import io.skep.common.volume.OldDataAdvice;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.NodeCapabilities;

@@ -1,6 +1,6 @@
 package io.skep.control.deployment.follow;
 
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.SpecFingerprints;
 import io.skep.control.model.StackUpdates;

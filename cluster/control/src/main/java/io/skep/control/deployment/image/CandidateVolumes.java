@@ -1,7 +1,7 @@
 package io.skep.control.deployment.image;
 
-import io.skep.common.ImageVolumeChange;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.ImageVolumeChange;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.MountData;
 import io.skep.control.model.TaskStates;
 import io.skep.wire.ImageCheck;

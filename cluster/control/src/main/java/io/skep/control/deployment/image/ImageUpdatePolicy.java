@@ -1,10 +1,10 @@
 package io.skep.control.deployment.image;
 
-import io.skep.common.DurationText;
-import io.skep.common.ReferenceGrammar;
-import io.skep.common.UpdatedImages;
-import io.skep.common.VersionTag;
+import io.skep.common.image.ReferenceGrammar;
+import io.skep.common.image.UpdatedImages;
+import io.skep.common.image.VersionTag;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.DurationText;
 import io.skep.control.model.InvalidLabel;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.service.job.JobSchedule;

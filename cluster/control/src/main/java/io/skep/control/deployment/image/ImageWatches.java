@@ -1,6 +1,6 @@
 package io.skep.control.deployment.image;
 
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.Rehearsal;

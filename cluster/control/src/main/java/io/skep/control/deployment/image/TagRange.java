@@ -1,6 +1,6 @@
 package io.skep.control.deployment.image;
 
-import io.skep.common.VersionTag;
+import io.skep.common.image.VersionTag;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -1,7 +1,7 @@
 package io.skep.control.deployment.image;
 
 import io.skep.apitypes.update.WatchedImage.WaitCode;
-import io.skep.common.ImageVolumeChange;
+import io.skep.common.volume.ImageVolumeChange;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.volume.AutomaticUpdates;
 import io.skep.control.model.ProtoTimes;

@@ -1,7 +1,7 @@
 package io.skep.control.deployment.image;
 
-import io.skep.common.CpuArchitecture;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.CpuArchitecture;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.control.access.CallerPermissions;

@@ -1,8 +1,8 @@
 package io.skep.control.deployment.update;
 
 import io.skep.apitypes.stack.CopyEndCode;
-import io.skep.common.ByteSizes;
-import io.skep.common.SpaceShortage;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.volume.SpaceShortage;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.StackUpdates;

@@ -2,7 +2,7 @@ package io.skep.control.deployment.update;
 
 import io.skep.apitypes.stack.KeptImages;
 import io.skep.apitypes.stack.NodeImage;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.control.data.volume.FormerImages;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;

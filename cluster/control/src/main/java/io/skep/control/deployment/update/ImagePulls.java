@@ -1,6 +1,6 @@
 package io.skep.control.deployment.update;
 
-import io.skep.common.DownloadProgress;
+import io.skep.common.image.DownloadProgress;
 import io.skep.control.data.volume.DataMount;
 import io.skep.control.data.volume.RecordedMounts;
 import io.skep.control.data.volume.VolumeRecords;

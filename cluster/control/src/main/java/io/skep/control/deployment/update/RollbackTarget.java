@@ -1,6 +1,6 @@
 package io.skep.control.deployment.update;
 
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.CommandException;

@@ -1,8 +1,8 @@
 package io.skep.control.deployment.update;
 
 import io.skep.apitypes.ErrorCode;
-import io.skep.common.ControlCharacters;
 import io.skep.common.label.StackLabels;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.CommandPolicy;
 import io.skep.control.access.StackUpdatePolicy;

@@ -1,6 +1,6 @@
 package io.skep.control.deployment.update;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.model.SpecFingerprints;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.network.exposure.ExposureDiff;

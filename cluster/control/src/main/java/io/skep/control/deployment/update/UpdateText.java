@@ -1,6 +1,6 @@
 package io.skep.control.deployment.update;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.LiveCopies;
 import io.skep.store.ClusterState;

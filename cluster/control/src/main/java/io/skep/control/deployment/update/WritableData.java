@@ -1,8 +1,8 @@
 package io.skep.control.deployment.update;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.VolumeFilePolicy;
 import io.skep.control.data.DataUsers;

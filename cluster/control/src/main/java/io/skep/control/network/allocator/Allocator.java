@@ -3,7 +3,7 @@ package io.skep.control.network.allocator;
 import com.google.protobuf.Message;
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.Loop;
 import io.skep.control.model.NetworkModes;

@@ -1,7 +1,7 @@
 package io.skep.control.network.allocator;
 
-import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.InvalidLabel;
 import io.skep.control.model.Lookups;

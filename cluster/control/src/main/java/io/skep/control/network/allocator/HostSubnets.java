@@ -1,6 +1,6 @@
 package io.skep.control.network.allocator;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.skep.control.network.allocator;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.wire.Cluster;
 import io.skep.wire.Driver;
 import io.skep.wire.HostOptions;

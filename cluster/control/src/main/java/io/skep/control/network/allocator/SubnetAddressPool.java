@@ -1,6 +1,6 @@
 package io.skep.control.network.allocator;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.wire.IPAMConfig;
 import java.net.InetAddress;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package io.skep.control.network.certificate;
 
 import io.skep.certs.CredentialException;
 import io.skep.certs.x509.Certificates;
-import io.skep.common.HostAndPort;
+import io.skep.common.network.HostAndPort;
 import io.skep.common.network.ProxySyntax;
 import io.skep.control.model.CommandException;
 import io.skep.wire.AcmeSettings;

@@ -1,7 +1,7 @@
 package io.skep.control.network.certificate;
 
-import io.skep.common.ControlCharacters;
 import io.skep.common.Times;
+import io.skep.common.text.ControlCharacters;
 import io.skep.wire.CertificateAttempt;
 import io.skep.wire.CertificateFailure;
 import io.skep.wire.CertificateFailure.Reason;

@@ -1,6 +1,6 @@
 package io.skep.control.network.exposure;
 
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.Lookups;
 import io.skep.control.network.exposure.Audience.Zone;

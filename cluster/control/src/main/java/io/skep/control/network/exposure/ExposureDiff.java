@@ -1,8 +1,8 @@
 package io.skep.control.network.exposure;
 
 import io.skep.apitypes.stack.ExposureChange;
-import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.CommandException;
 import io.skep.control.network.exposure.Entrance.Owner;

@@ -1,6 +1,6 @@
 package io.skep.control.network.exposure;
 
-import io.skep.common.ControlCharacters;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.network.exposure.Entrance.Owner;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;

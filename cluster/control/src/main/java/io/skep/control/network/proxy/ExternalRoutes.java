@@ -1,8 +1,8 @@
 package io.skep.control.network.proxy;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.Subnet;
 import io.skep.common.network.ProxySyntax;
+import io.skep.common.network.Subnet;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.model.CommandException;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;

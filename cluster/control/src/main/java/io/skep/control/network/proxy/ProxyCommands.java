@@ -1,9 +1,9 @@
 package io.skep.control.network.proxy;
 
-import io.skep.common.ControlCharacters;
-import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.network.ProxySyntax;
+import io.skep.common.network.Subnet;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;

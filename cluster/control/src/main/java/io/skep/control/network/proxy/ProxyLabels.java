@@ -1,7 +1,7 @@
 package io.skep.control.network.proxy;
 
-import io.skep.common.ControlCharacters;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ControlCharacters;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;

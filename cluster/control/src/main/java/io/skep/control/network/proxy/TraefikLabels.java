@@ -1,8 +1,8 @@
 package io.skep.control.network.proxy;
 
-import io.skep.common.ControlCharacters;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.network.ProxySyntax;
+import io.skep.common.text.ControlCharacters;
 import io.skep.store.ClusterState;
 import io.skep.wire.ServiceSpec;
 import java.util.ArrayList;

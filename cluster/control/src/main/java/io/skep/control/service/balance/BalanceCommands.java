@@ -1,6 +1,6 @@
 package io.skep.control.service.balance;
 
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;

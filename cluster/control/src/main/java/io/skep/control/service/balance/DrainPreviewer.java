@@ -1,7 +1,7 @@
 package io.skep.control.service.balance;
 
-import io.skep.common.HumanDuration;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.data.DataRecords;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.mount.MountData;

@@ -1,6 +1,6 @@
 package io.skep.control.service.balance;
 
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Loop;

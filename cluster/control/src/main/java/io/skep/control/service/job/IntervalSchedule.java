@@ -1,6 +1,6 @@
 package io.skep.control.service.job;
 
-import io.skep.common.DurationText;
+import io.skep.common.text.DurationText;
 import java.time.Instant;
 import java.util.Locale;
 

@@ -1,8 +1,8 @@
 package io.skep.control.service.job;
 
-import io.skep.common.DurationText;
-import io.skep.common.EditDistance;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.DurationText;
+import io.skep.common.text.EditDistance;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.InvalidLabel;

@@ -1,7 +1,7 @@
 package io.skep.control.service.orchestrator;
 
-import io.skep.common.DurationText;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.DurationText;
 import io.skep.control.model.InvalidLabel;
 import io.skep.wire.ServiceSpec;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.skep.control.service.rotation;
 
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.model.Loop;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.TaskStates;

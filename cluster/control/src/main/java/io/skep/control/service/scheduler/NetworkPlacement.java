@@ -2,8 +2,8 @@ package io.skep.control.service.scheduler;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.ShellWords;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ShellWords;
 import io.skep.control.data.volume.VolumeObstacle;
 import io.skep.control.data.volume.VolumePlacement;
 import io.skep.control.data.volume.VolumeRecords;

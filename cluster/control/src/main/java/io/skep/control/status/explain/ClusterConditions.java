@@ -1,8 +1,8 @@
 package io.skep.control.status.explain;
 
 import io.skep.common.NodeCondition;
-import io.skep.common.ShellWords;
-import io.skep.common.Subnet;
+import io.skep.common.network.Subnet;
+import io.skep.common.text.ShellWords;
 import io.skep.control.command.NetworkCommands;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.model.BoundPorts;

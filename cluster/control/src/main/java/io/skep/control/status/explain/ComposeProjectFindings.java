@@ -3,7 +3,7 @@ package io.skep.control.status.explain;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.ClusterState;

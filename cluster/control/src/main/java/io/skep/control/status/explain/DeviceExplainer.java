@@ -1,8 +1,8 @@
 package io.skep.control.status.explain;
 
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.CdiNames;
-import io.skep.common.EditDistance;
+import io.skep.common.container.CdiNames;
+import io.skep.common.text.EditDistance;
 import io.skep.control.model.HostOptionSupport;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.store.ClusterState;

@@ -7,7 +7,7 @@ import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.update.WatchedImage;
 import io.skep.common.Times;
-import io.skep.common.UpdatedImages;
+import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
 import io.skep.control.deployment.image.UpdateOutlook;
 import io.skep.control.deployment.image.WatchedService;

@@ -1,9 +1,9 @@
 package io.skep.control.status.explain;
 
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.ByteSizes;
-import io.skep.common.EditDistance;
-import io.skep.common.ShellWords;
+import io.skep.common.text.ByteSizes;
+import io.skep.common.text.EditDistance;
+import io.skep.common.text.ShellWords;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.WindowsLimit;

@@ -5,7 +5,7 @@ import io.skep.apitypes.finding.Finding.Category;
 import io.skep.apitypes.finding.Finding.Severity;
 import io.skep.apitypes.finding.FindingCode;
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.HumanDuration;
+import io.skep.common.text.HumanDuration;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.deployment.update.KeptCopies;
 import io.skep.control.deployment.update.StackHistory;

@@ -2,8 +2,8 @@ package io.skep.control.status.explain;
 
 import io.skep.apitypes.stack.DeploymentProgress.PortConflict;
 import io.skep.common.NodeCondition;
-import io.skep.common.Subnet;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.network.Subnet;
 import io.skep.control.model.BoundPorts;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;

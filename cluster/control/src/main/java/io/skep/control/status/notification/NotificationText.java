@@ -1,7 +1,7 @@
 package io.skep.control.status.notification;
 
-import io.skep.common.ControlCharacters;
 import io.skep.common.Times;
+import io.skep.common.text.ControlCharacters;
 import io.skep.wire.Notification;
 import io.skep.wire.Notification.Event;
 import io.skep.wire.Notification.Severity;

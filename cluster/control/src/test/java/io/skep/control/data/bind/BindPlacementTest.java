@@ -2,8 +2,8 @@ package io.skep.control.data.bind;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.mount.NamedMount;

@@ -3,8 +3,8 @@ package io.skep.control.data.ledger;
 import static io.skep.control.data.ledger.StackCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.Mount;

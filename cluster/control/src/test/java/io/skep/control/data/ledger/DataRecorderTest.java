@@ -7,8 +7,8 @@ import static io.skep.control.data.ledger.StackCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.Hint;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.TestCluster;
 import io.skep.control.status.explain.DataFindings;
 import io.skep.store.FeatureLevel;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.TaskWait;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.TestCluster;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;

@@ -2,9 +2,9 @@ package io.skep.control.data.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.AnonymousVolumeNames;
-import io.skep.common.MountLabels;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.AnonymousVolumeNames;
+import io.skep.common.volume.MountLabels;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.pin.VolumeWarnings;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
-import io.skep.common.VolumeWriters;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.VolumeWriters;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.DataUsers;

@@ -2,8 +2,8 @@ package io.skep.control.data.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.SharedVolumeTerms;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.model.TaskStates;

@@ -2,7 +2,7 @@ package io.skep.control.deployment.image;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.skep.common.VersionTag;
+import io.skep.common.image.VersionTag;
 import io.skep.property.From;
 import io.skep.property.Generator;
 import io.skep.property.Generators;

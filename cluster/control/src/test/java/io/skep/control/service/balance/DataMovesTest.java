@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.skep.apitypes.balance.LossForecast;
 import io.skep.apitypes.balance.RebalanceForecast.SkipCode;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.SharedVolumeTerms;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.activity.Activity;

@@ -2,7 +2,7 @@ package io.skep.builder.buildkit.export;
 
 import io.skep.builder.Builder;
 import io.skep.builder.ExternalCache;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.engine.workspace.BuildContents;
 import io.skep.image.oci.ContentDescriptor;
 import io.skep.image.oci.OciJson;

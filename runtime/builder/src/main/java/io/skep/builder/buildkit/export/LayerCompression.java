@@ -2,7 +2,7 @@ package io.skep.builder.buildkit.export;
 
 import io.airlift.compress.v3.zstd.ZstdNativeCompressor;
 import io.airlift.compress.v3.zstd.ZstdOutputStream;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.containerd.LayerStore;
 import io.skep.engine.workspace.BuildContents;
 import io.skep.image.Compression;

@@ -29,7 +29,7 @@ import io.skep.buildkit.control.StatusResponse;
 import io.skep.buildkit.gateway.LLBBridgeGrpc;
 import io.skep.buildkit.gateway.ReturnRequest;
 import io.skep.common.ChunkedInput;
-import io.skep.common.MediaTypes;
+import io.skep.common.image.MediaTypes;
 import io.skep.containerd.content.ContentGrpc;
 import io.skep.containerd.content.ReadContentRequest;
 import io.skep.containerd.content.ReadContentResponse;

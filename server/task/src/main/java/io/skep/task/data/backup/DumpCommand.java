@@ -1,6 +1,6 @@
 package io.skep.task.data.backup;
 
-import io.skep.common.OutputStreamKind;
+import io.skep.common.container.OutputStreamKind;
 import io.skep.control.model.DumpFailure;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Exec;

@@ -1,7 +1,7 @@
 package io.skep.task.data.backup;
 
 import io.skep.backup.restic.Restic;
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;

@@ -1,6 +1,6 @@
 package io.skep.task.data.checkpoint;
 
-import io.skep.common.ByteSizes;
+import io.skep.common.text.ByteSizes;
 import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.copy.TreeSize;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.skep.task.data.lease;
 
 import io.skep.agent.transport.ManagerConnector;
-import io.skep.common.SharedVolumeTerms;
+import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.engine.volume.WriterFence;
 import io.skep.engine.volume.WriterFences;
 import io.skep.wire.RenewLeasesRequest;

@@ -1,7 +1,7 @@
 package io.skep.task.data.lease;
 
 import io.skep.common.EngineException;
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.VolumeUsers;

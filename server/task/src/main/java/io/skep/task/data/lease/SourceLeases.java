@@ -6,7 +6,7 @@ import io.skep.agent.exec.TaskFailure;
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.agent.transport.ManagerConnector;
 import io.skep.apitypes.finding.WaitingReason;
-import io.skep.common.ReplicaPorts;
+import io.skep.common.volume.ReplicaPorts;
 import io.skep.engine.container.Container;
 import io.skep.engine.volume.WriterFence;
 import io.skep.linux.AtomicFiles;

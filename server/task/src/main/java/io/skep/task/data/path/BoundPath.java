@@ -1,6 +1,6 @@
 package io.skep.task.data.path;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.MountPoint;
 import java.io.IOException;

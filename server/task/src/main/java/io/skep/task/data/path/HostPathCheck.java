@@ -1,6 +1,6 @@
 package io.skep.task.data.path;
 
-import io.skep.common.ShellWords;
+import io.skep.common.text.ShellWords;
 import io.skep.engine.volume.StorageProbe;
 import io.skep.task.data.path.HostPathReader.Found;
 import io.skep.wire.HostPathState;

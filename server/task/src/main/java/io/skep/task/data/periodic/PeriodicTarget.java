@@ -2,8 +2,8 @@ package io.skep.task.data.periodic;
 
 import com.google.common.io.ByteStreams;
 import io.skep.agent.exec.VolumeOperator;
-import io.skep.common.SpaceShortageException;
 import io.skep.common.Times;
+import io.skep.common.volume.SpaceShortageException;
 import io.skep.engine.copy.StandbyCopy;
 import io.skep.engine.copy.TreeSize;
 import io.skep.engine.file.HostMounts;

@@ -1,6 +1,6 @@
 package io.skep.task.data.periodic;
 
-import io.skep.common.MountLabels;
+import io.skep.common.volume.MountLabels;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.HostPath;

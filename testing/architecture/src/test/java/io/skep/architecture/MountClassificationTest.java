@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -37,25 +38,74 @@ final class MountClassificationTest {
             // Which name does it use? Its package comes before that of MountData.
             "RenamedVolumes");
 
+    private static final Pattern LIST_ACCESS =
+            Pattern.compile("io/skep/wire/ContainerSpec(\\$Builder|OrBuilder)?\\.getMounts(OrBuilder)?(List)?");
+
+    /** The classes outside the package of {@code MountData} that may read a spec's list of mounts. */
+    private static final Set<String> LIST_READERS = Set.of(
+            // Who may mount it?
+            "PrivilegedVolumes",
+            "ServicePolicy",
+            // Is the spec valid, and which feature level does it need?
+            "AdoptionCheck",
+            "BackupLabels",
+            "FeatureGate",
+            "ServiceTemplateValidator",
+            "ServiceValidation",
+            "ShippedFileLabels",
+            // Can a node mount it?
+            "BindSources",
+            "NodeFilters",
+            "NodeRequirement",
+            "WindowsWarnings",
+            // These compare or rewrite the entries of specs.
+            "ListOrder",
+            "ProjectBinds",
+            "RehearsalState",
+            "ShippedRevisions",
+            "VolumePinner",
+            "VolumeWarnings",
+            // These skip the classification, to save time.
+            "DataPlace",
+            "DataUsers",
+            // Their package comes before that of MountData.
+            "ConvertedBinds",
+            "HostOptionSupport",
+            "NearGroups",
+            "ObjectLabels",
+            "RenamedVolumes",
+            "WindowsLimit");
+
     @Test
     void noOtherClassReadsTheTypeOrDriverOfAMount() throws IOException {
-        Set<String> readers = new TreeSet<>();
+        assertThat(users(RAW_ACCESS, _ -> true))
+                .as("ask MountData.of(mount) what a mount holds")
+                .contains("MountData")
+                .isSubsetOf(READERS);
+    }
+
+    @Test
+    void noOtherClassReadsTheListOfMounts() throws IOException {
+        assertThat(users(LIST_ACCESS, file -> !file.toString().contains("/control/data/mount/")))
+                .as("ask MountData.declared(spec) for the mounts, and remove the classes that no longer read them")
+                .isEqualTo(LIST_READERS);
+    }
+
+    /** Returns the classes of the control plane that use a matching member. */
+    private static Set<String> users(Pattern members, Predicate<Path> included) throws IOException {
+        Set<String> users = new TreeSet<>();
         for (String module : List.of("cluster/control", "server/backup")) {
             for (Path file : Project.files(Project.ROOT.resolve(module).resolve("target/classes"), ".class")) {
                 for (PoolEntry entry : ClassFile.of().parse(file).constantPool()) {
                     if (entry instanceof MemberRefEntry member
-                            && RAW_ACCESS
-                                    .matcher(member.owner().asInternalName() + "."
-                                            + member.name().stringValue())
-                                    .matches()) {
-                        readers.add(String.valueOf(file.getFileName()).split("[$.]", 2)[0]);
+                            && members.matcher(member.owner().asInternalName() + "." + member.name().stringValue())
+                                    .matches()
+                            && included.test(file)) {
+                        users.add(String.valueOf(file.getFileName()).split("[$.]", 2)[0]);
                     }
                 }
             }
         }
-        assertThat(readers)
-                .as("ask MountData.of(mount) what a mount holds")
-                .contains("MountData")
-                .isSubsetOf(READERS);
+        return users;
     }
 }

@@ -70,11 +70,7 @@ public final class ClaimedData {
         }
         Map<String, Set<String>> sources = new TreeMap<>();
         DataMount.of(service, 1).forEach(mount -> sources.put(mount.source(), new HashSet<>()));
-        service.getSpec().getTask().getContainer().getMountsList().stream()
-                .filter(mount -> MountData.of(mount) instanceof MountData.External data
-                        && data.isWritableData()
-                        && !mount.getSource().isEmpty())
-                .forEach(mount -> sources.put(mount.getSource(), new HashSet<>()));
+        MountData.declared(service).stream().filter(mount -> mount instanceof MountData.External && mount.isWritableData() && !mount.name().isEmpty()).forEach(mount -> sources.put(mount.name(), new HashSet<>()));
         String name = service.getSpec().getAnnotations().getName();
         StackClaim identity = StackClaim.newBuilder()
                 .setStack(stack)

@@ -48,17 +48,15 @@ record HostPathMount(String service, String path, Mount mount, boolean single, S
                 ? service.getReplicatedJob().getMaxConcurrent() <= 1
                 : service.hasReplicated() && service.getReplicated().getReplicas() <= 1;
         List<HostPathMount> found = new ArrayList<>();
-        for (Mount mount : task.getContainer().getMountsList()) {
-            if (MountData.of(mount) instanceof MountData.HostPath host
+        for (MountData data : MountData.declared(task)) {
+ if (data instanceof MountData.HostPath host
                     && host.belongsToApplication()
                     && !host.isDisposable(service.getAnnotations())
                     && !host.providesMounts()) {
                 found.add(new HostPathMount(
                         service.getAnnotations().getName(),
-                        host.path(),
-                        mount,
-                        single,
-                        MountLabels.projectDirectory(service.getAnnotations().getLabelsMap(), mount.getTarget())));
+                        host.path(), host.mount(), single,
+                        MountLabels.projectDirectory(service.getAnnotations().getLabelsMap(), host.target())));
             }
         }
         return found;

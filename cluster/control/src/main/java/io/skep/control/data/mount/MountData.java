@@ -35,6 +35,15 @@ public sealed interface MountData {
         };
     }
 
+    /** Returns the mounts that a spec declares, without the volumes of its image. */
+    static List<MountData> declared(TaskSpec spec) {
+        return spec.getContainer().getMountsList().stream().map(MountData::of).toList();
+    }
+
+    static List<MountData> declared(Service service) {
+        return declared(service.getSpec().getTask());
+    }
+
     /** Returns the mounts of a service's spec, and then the volumes of its image, also if it has no task. */
     static List<MountData> of(ClusterState state, Service service) {
         return of(
@@ -49,8 +58,7 @@ public sealed interface MountData {
     }
 
     private static List<MountData> of(TaskSpec spec, Annotations service, List<String> imageTargets) {
-        List<MountData> all = new ArrayList<>();
-        spec.getContainer().getMountsList().forEach(mount -> all.add(of(mount)));
+        List<MountData> all = new ArrayList<>(declared(spec));
         for (String target : Stream.concat(BackupMounts.targets(service).stream(), imageTargets.stream())
                 .toList()) {
             if (all.stream().noneMatch(data -> data.isAt(target))) {
@@ -62,8 +70,7 @@ public sealed interface MountData {
 
     /** Returns what a spec mounts at a path where a task has reported a volume: by default, the image's. */
     static MountData at(ServiceSpec spec, String target) {
-        return spec.getTask().getContainer().getMountsList().stream()
-                .map(MountData::of)
+        return declared(spec.getTask()).stream()
                 .filter(data -> data.isAt(target))
                 .findFirst()
                 .orElseGet(() -> Anonymous.ofImage(target));
@@ -94,6 +101,11 @@ public sealed interface MountData {
     /** Returns the path in the container, as the spec spells it. */
     default String target() {
         return mount().getTarget();
+    }
+
+    /** Returns the name of a volume or the path of a bind, as the spec spells it; empty for an anonymous volume. */
+    default String name() {
+        return mount().getSource();
     }
 
     /** Returns whether this is a volume of any driver, so that other mounts reach its data by its name. */

@@ -6,7 +6,6 @@ import io.skep.control.data.mount.MountData;
 import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.wire.ContainerSpec;
-import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.StandbyDuty;
@@ -67,9 +66,8 @@ public final class StandbyTaskSpecs {
                 .clearSecrets()
                 .clearConfigs()
                 .clearMounts();
-        for (Mount mount : whole.getSpec().getContainer().getMountsList()) {
-            container.addMounts(
-                    MountData.of(mount) instanceof MountData.External external ? external.withoutOptions() : mount);
+        for (MountData data : MountData.declared(whole.getSpec())) {
+ container.addMounts(data instanceof MountData.External external ? external.withoutOptions() : data.mount());
         }
         return task;
     }

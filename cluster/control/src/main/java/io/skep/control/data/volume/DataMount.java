@@ -9,7 +9,6 @@ import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.model.TaskStates;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataUse;
-import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.Task;
@@ -94,9 +93,9 @@ public record DataMount(
                 found.add(of(task, mode, mount));
             }
         }
-        for (Mount mount : task.getSpec().getContainer().getMountsList()) {
-            if (MountData.of(mount) instanceof MountData.HostPath host && host.isRemembered()) {
-                found.add(of(task, mode, new NamedMount(host.path(), false, mount)));
+        for (MountData data : MountData.declared(task.getSpec())) {
+ if (data instanceof MountData.HostPath host && host.isRemembered()) {
+ found.add(of(task, mode, new NamedMount(host.path(), false, host.mount())));
             }
         }
         return found;

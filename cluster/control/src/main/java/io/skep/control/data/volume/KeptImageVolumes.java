@@ -172,10 +172,7 @@ public final class KeptImageVolumes {
     }
 
     private static Stream<String> mounted(TaskSpec task, Annotations service) {
-        return task.getContainer().getMountsList().stream()
-                .filter(mount -> MountData.of(mount).isKeepable()
-                        && mount.getVolumeOptions().getLabelsMap().equals(marker(stack(service))))
-                .map(mount -> MountLabels.normalized(mount.getTarget()));
+        return MountData.declared(task).stream().filter(data -> data.isKeepable() && data.mount().getVolumeOptions().getLabelsMap().equals(marker(stack(service)))).map(data -> MountLabels.normalized(data.target()));
     }
 
     private static Stream<String> listed(TaskSpec task, Annotations service) {
@@ -198,9 +195,7 @@ public final class KeptImageVolumes {
     /** A global service's anonymous volumes have no record, so only the label gives them their names again. */
     private static void keepOnEachNode(ServiceSpec.Builder spec) {
         if (spec.hasGlobal()
-                && spec.getTask().getContainer().getMountsList().stream()
-                        .anyMatch(mount -> MountData.of(mount).isKeepable()
-                                && NamedMount.label(mount).isEmpty())) {
+                && MountData.declared(spec.getTask()).stream().anyMatch(data -> data.isKeepable() && NamedMount.label(data.mount()).isEmpty())) {
             addKeepLabel(spec);
         }
     }
@@ -213,7 +208,7 @@ public final class KeptImageVolumes {
 
     private static boolean isFree(ServiceSpec.Builder spec, String target) {
         return Stream.concat(
-                        spec.getTask().getContainer().getMountsList().stream().map(Mount::getTarget),
+                        MountData.declared(spec.getTask()).stream().map(MountData::target),
                         MountLabels.entries(spec.getAnnotations().getLabelsMap(), SkepLabel.BACKUP_DISPOSABLE.key())
                                 .stream()
                                 .map(String::strip))

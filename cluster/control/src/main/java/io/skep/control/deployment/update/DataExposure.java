@@ -10,7 +10,6 @@ import io.skep.control.service.dependency.DependencyStartup;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.ContainerSpec;
-import io.skep.wire.Mount;
 import io.skep.wire.Service;
 import io.skep.wire.StackUpdate;
 import io.skep.wire.Task;
@@ -92,9 +91,7 @@ final class DataExposure {
     }
 
     private static List<String> sources(Service service) {
-        return container(service).getMountsList().stream()
-                .filter(mount -> !mount.getSource().isEmpty() && !(MountData.of(mount) instanceof MountData.SystemFile))
-                .map(Mount::getSource)
+        return MountData.declared(service).stream().filter(data -> !data.name().isEmpty() && !(data instanceof MountData.SystemFile)).map(MountData::name)
                 .toList();
     }
 

@@ -1,9 +1,9 @@
 package io.skep.control.deployment.update;
 
 import io.skep.common.image.UpdatedImages;
+import io.skep.control.data.mount.MountData;
 import io.skep.control.model.TaskSockets;
 import io.skep.store.ClusterState;
-import io.skep.wire.ContainerSpec;
 import io.skep.wire.ListeningSocket;
 import io.skep.wire.Service;
 import java.util.Arrays;
@@ -31,11 +31,8 @@ final class DatabaseServices {
     private DatabaseServices() {}
 
     static boolean isDatabase(ClusterState state, Service service) {
-        ContainerSpec container = service.getSpec().getTask().getContainer();
-        return hasProductName(container.getImage())
-                || container.getMountsList().stream()
-                        .anyMatch(mount ->
-                                DATA_DIRECTORY.matcher(mount.getTarget()).matches())
+        return hasProductName(service.getSpec().getTask().getContainer().getImage())
+                || MountData.declared(service).stream().anyMatch(data -> DATA_DIRECTORY.matcher(data.target()).matches())
                 || state.tasksOfService(service.getId()).stream()
                         .flatMap(task -> Stream.ofNullable(TaskSockets.of(task)))
                         .flatMap(sockets -> sockets.reachable().stream())

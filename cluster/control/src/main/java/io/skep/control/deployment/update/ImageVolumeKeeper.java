@@ -2,7 +2,6 @@ package io.skep.control.deployment.update;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.common.volume.AnonymousVolumeNames;
-import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.BackupMounts;
 import io.skep.control.data.mount.ManagedBinds;
 import io.skep.control.data.mount.MountData;
@@ -42,10 +41,7 @@ final class ImageVolumeKeeper {
                 && target.startsWith("/")
                 && !target.contains(",")
                 && !target.contains("{{")
-                && spec.getTask().getContainer().getMountsList().stream()
-                        .filter(mount ->
-                                MountLabels.normalized(mount.getTarget()).equals(MountLabels.normalized(target)))
-                        .allMatch(mount -> MountData.of(mount).isKeepable());
+                && MountData.declared(spec.getTask()).stream().filter(data -> data.isAt(target)).allMatch(MountData::isKeepable);
     }
 
     /**

@@ -1,11 +1,11 @@
 package io.skep.control.deployment.update;
 
 import io.skep.common.label.SkepLabel;
+import io.skep.control.data.mount.MountData;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.service.dependency.Dependency;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.Mount;
 import io.skep.wire.PortConfig;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -158,8 +158,8 @@ final class UpdateOrder {
         }
         Collections.addAll(resources, label(spec, SkepLabel.ADDRESSES).split(",", -1));
         Collections.addAll(resources, label(spec, SkepLabel.PROXY_HOST).split("[,\\s]+", -1));
-        for (Mount mount : spec.getTask().getContainer().getMountsList()) {
-            resources.add(mount.getReadonly() ? "" : mount.getSource());
+        for (MountData data : MountData.declared(spec.getTask())) {
+ resources.add(data.mount().getReadonly() ? "" : data.name());
         }
         resources.removeIf(String::isEmpty);
         return Set.copyOf(resources);

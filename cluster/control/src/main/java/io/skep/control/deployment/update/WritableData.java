@@ -116,9 +116,10 @@ final class WritableData {
                         && !MountData.of(each.mount())
                                 .isDisposable(service.getSpec().getAnnotations()))
                 .forEach(each -> addNamed(service, each));
-        for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
+        for (MountData data : MountData.declared(service)) {
+ Mount mount = data.mount();
             boolean hasName = named.stream().anyMatch(each -> each.mount().equals(mount));
-            String problem = switch (MountData.of(mount)) {
+            String problem = switch (data) {
                 case MountData.InMemory _, MountData.SystemFile _ -> null;
                 case MountData.HostPath host -> isManaged(service, mount) ? null : onHost(service, host);
                 case MountData.Named _, MountData.Anonymous _ ->

@@ -233,12 +233,9 @@ public final class OneOffCommands {
      */
     private static String nodeId(ClusterState state, Service deployed, Task task, @Nullable Task replica) {
         VolumePlacement volumes = VolumePlacement.of(state, task);
-        List<String> sources = deployed.getSpec().getTask().getContainer().getMountsList().stream()
-                .map(Mount::getSource)
+        List<String> sources = MountData.declared(deployed).stream().map(MountData::name)
                 .toList();
-        long mounts = task.getSpec().getContainer().getMountsList().stream()
-                .filter(mount -> !(MountData.of(mount) instanceof MountData.InMemory))
-                .filter(mount -> sources.contains(mount.getSource()))
+        long mounts = MountData.declared(task.getSpec()).stream().filter(data -> !(data instanceof MountData.InMemory) && sources.contains(data.name()))
                 .count();
         return replica != null
                         && volumes.ownerId().isEmpty()

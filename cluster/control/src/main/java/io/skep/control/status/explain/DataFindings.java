@@ -21,7 +21,6 @@ import io.skep.control.model.Nodes;
 import io.skep.store.ClusterState;
 import io.skep.wire.DataRecord;
 import io.skep.wire.DataUse;
-import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.Service;
 import io.skep.wire.StaleCopy;
@@ -91,8 +90,8 @@ public final class DataFindings {
         Set<String> sources = new HashSet<>(DataUsers.serviceNames(state).keySet());
         for (Service service : state.services().values()) {
             DataMount.of(service, 1).forEach(mount -> sources.add(mount.source()));
-            for (Mount mount : service.getSpec().getTask().getContainer().getMountsList()) {
-                if (MountData.of(mount) instanceof MountData.HostPath host) {
+            for (MountData data : MountData.declared(service)) {
+ if (data instanceof MountData.HostPath host) {
                     sources.add(host.path());
                 }
             }

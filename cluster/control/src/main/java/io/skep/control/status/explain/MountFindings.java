@@ -99,8 +99,7 @@ final class MountFindings {
     }
 
     private static boolean isDisposable(Service service, String target) {
-        return service.getSpec().getTask().getContainer().getMountsList().stream()
-                .map(MountData::of)
+        return MountData.declared(service).stream()
                 .anyMatch(data ->
                         data.isAt(target) && data.isDisposable(service.getSpec().getAnnotations()));
     }

@@ -29,7 +29,6 @@ import io.skep.control.service.scheduler.Scheduler;
 import io.skep.store.ClusterState;
 import io.skep.store.FeatureLevel;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.Mount;
 import io.skep.wire.Node;
 import io.skep.wire.NodeSpec.Availability;
 import io.skep.wire.RestartPolicy.RestartCondition;
@@ -585,9 +584,7 @@ final class TaskExplainer {
 
     /** Returns a hint about local volumes that remain on the previous task's node. */
     private Hint[] localVolumeHints(Task task, Task before) {
-        List<String> volumes = task.getSpec().getContainer().getMountsList().stream()
-                .filter(mount -> MountData.of(mount) instanceof MountData.Named volume && !volume.isEphemeral())
-                .map(Mount::getSource)
+        List<String> volumes = MountData.declared(task.getSpec()).stream().filter(data -> data instanceof MountData.Named && !data.isEphemeral()).map(MountData::name)
                 .toList();
         Node home = state.nodes().get(before.getNodeId());
         if (volumes.isEmpty()

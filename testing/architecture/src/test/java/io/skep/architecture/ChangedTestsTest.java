@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks what {@code bin/test --changed} selects. */
+/** Checks what {@code bin/test} selects for {@code --changed}, and for the linter. */
 class ChangedTestsTest {
     private static final String TABLE = "testing/e2e/areas";
 
@@ -73,6 +73,24 @@ class ChangedTestsTest {
     void anUnknownCommitIsAnError() throws Exception {
         createRepository();
         assertThat(run("! $changed mian")).contains("invalid commit 'mian' for --changed");
+    }
+
+    @Test
+    void theLinterChecksAllButMovesBetweenPackages() throws Exception {
+        createRepository();
+        String script = """
+                write() { mkdir -p "$1"; { echo "package $1;"; echo "import $3;"; seq -f "int $2%g;" 20; } >"$1/$2.java"; }
+                for name in Moved MovedAndEdited Edited Importing Same; do write a $name x.Y; done
+                commit
+                rm a/Moved*.java; write b Moved x.Y; write b MovedAndEdited x.Y; write a Importing b.Moved; write a Added x.Y
+                echo 'int more;' | tee -a b/MovedAndEdited.java >>a/Edited.java
+                commit
+                write a Untracked x.Y
+                "$1" HEAD~ | sort
+                """;
+
+        assertThat(run(script, Project.ROOT.resolve("bin/lib/lint-changed").toString()))
+                .isEqualTo("a/Added.java,a/Edited.java,a/Untracked.java,b/MovedAndEdited.java");
     }
 
     private void createRepository() throws IOException, InterruptedException {

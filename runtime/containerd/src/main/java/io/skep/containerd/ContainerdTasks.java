@@ -263,6 +263,8 @@ public final class ContainerdTasks {
 
     /** Returns whether a container's init process has exited, which its record may not show yet. */
     public boolean hasExited(String containerId) {
-        return get(containerId, "").filter(process -> process.getStatus() != io.skep.containerd.tasktypes.Status.STOPPED).isEmpty();
+        return get(containerId, "")
+                .filter(process -> process.getStatus() != io.skep.containerd.tasktypes.Status.STOPPED)
+                .isEmpty();
     }
 }

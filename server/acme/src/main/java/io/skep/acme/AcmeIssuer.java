@@ -179,8 +179,7 @@ final class AcmeIssuer implements AutoCloseable {
 
     private static List<String> proxies(ClusterState state) {
         return state.nodes().values().stream()
-                .filter(node ->
-                        Nodes.isReady(node) && NodeCapabilities.runsProxy(node))
+                .filter(node -> Nodes.isReady(node) && NodeCapabilities.runsProxy(node))
                 .map(node -> node.getStatus().getAddr())
                 .filter(address -> !address.isEmpty())
                 .limit(PROXIES_MAX)

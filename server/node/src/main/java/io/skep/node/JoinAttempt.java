@@ -148,13 +148,11 @@ final class JoinAttempt {
         } catch (CredentialException | IOException e) {
             fail(node, new SwarmException(Kind.INTERNAL, String.valueOf(e.getMessage())));
         } catch (InterruptedException e) {
-            fail(node,
-                    new SwarmException(Kind.UNAVAILABLE, "the join was cancelled by a request to leave the swarm"));
+            fail(node, new SwarmException(Kind.UNAVAILABLE, "the join was cancelled by a request to leave the swarm"));
         }
     }
 
-    private RunningNode completeJoin(
-            Enrolment enrolment, Result enrolled, String remote, HostPort advertised)
+    private RunningNode completeJoin(Enrolment enrolment, Result enrolled, String remote, HostPort advertised)
             throws IOException, CredentialException, InterruptedException {
         NodeCredentials credentials = enrolled.credentials().withKeyEncryptionVersion(enrolled.unlockKeyVersion());
         if (credentials.identity().isManager() && !enrolment.acceptsManagers(remote, credentials)) {

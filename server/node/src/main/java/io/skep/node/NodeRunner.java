@@ -261,7 +261,8 @@ public final class NodeRunner implements SwarmNode, AutoCloseable {
             return switch (phase) {
                 case Phase.Inactive outside -> founder.init(request);
                 case Phase.Active inside
-                when request.forceNewCluster() && inside.node().isManager() -> founder.forceNewCluster(inside.node(), request);
+                when request.forceNewCluster() && inside.node().isManager() ->
+                    founder.forceNewCluster(inside.node(), request);
                 case Phase.Locked locked when request.forceNewCluster() -> throw SwarmErrors.locked();
                 case Phase.Active inside -> throw SwarmErrors.alreadyInSwarm();
                 case Phase.Joining joining -> throw SwarmErrors.alreadyInSwarm();

@@ -70,6 +70,7 @@ final class RunningNode implements AutoCloseable {
 
     /** How long a command such as init or join waits for each step of the node. */
     static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(20);
+
     private static final Duration CHECK_PERIOD = Duration.ofSeconds(2);
 
     private final SwarmNode self;

@@ -268,7 +268,11 @@ final class EngineController implements TaskController {
     private void awaitHealthy(Container found, Cancellation cancellation)
             throws TaskFailure, IOException, InterruptedException {
         ContainerState started = awaitChange(
-                found, cancellation, state -> !ContainerStates.isRunning(state) || !ContainerStates.isStarting(state) || lacksHealthCheck(state));
+                found,
+                cancellation,
+                state -> !ContainerStates.isRunning(state)
+                        || !ContainerStates.isStarting(state)
+                        || lacksHealthCheck(state));
         failIfStoppedAtShutdown(started);
         failIfRemovedByUser(found, started);
         // A moment in the running state would release dependents, and let a start-first update stop the old task.
@@ -337,7 +341,8 @@ final class EngineController implements TaskController {
     }
 
     private void announce(Container found) throws IOException, InterruptedException {
-        if (ContainerStates.isRunning(found.record().getState()) && !executor.containers().isShuttingDown()) {
+        if (ContainerStates.isRunning(found.record().getState())
+                && !executor.containers().isShuttingDown()) {
             executor.networks().announce(task, found);
         }
     }
@@ -365,10 +370,15 @@ final class EngineController implements TaskController {
         if (!ContainerStates.isStarting(found.record().getState())) {
             announce(found);
         }
-        TaskObserver running =
-                task.hasOneOff() ? null : new TaskObserver(executor.observerContext(), task, found, storage, report(), statusListener);
+        TaskObserver running = task.hasOneOff()
+                ? null
+                : new TaskObserver(executor.observerContext(), task, found, storage, report(), statusListener);
         observer = running;
-        ContainerState state = awaitChange(found, cancellation, each -> !ContainerStates.isRunning(each) || ContainerStates.isUnhealthy(each), running);
+        ContainerState state = awaitChange(
+                found,
+                cancellation,
+                each -> !ContainerStates.isRunning(each) || ContainerStates.isUnhealthy(each),
+                running);
         failIfStoppedAtShutdown(state);
         failIfRemovedByUser(found, state);
         if (ContainerStates.isRunning(state)) {
@@ -427,8 +437,10 @@ final class EngineController implements TaskController {
                 state = found.record().getState();
                 boolean requested = own && userStop.isRequested(found, state);
                 // A health check often fails while its server shuts down.
-                boolean suspended =
-                        requested && (ContainerStates.isRunning(state) ? ContainerStates.isUnhealthy(state) : userStop.awaitsStart(found, state));
+                boolean suspended = requested
+                        && (ContainerStates.isRunning(state)
+                                ? ContainerStates.isUnhealthy(state)
+                                : userStop.awaitsStart(found, state));
                 if (!requested
                         && TaskNetworkMode.isLost(task, state, provider)
                         && !executor.containers().isShuttingDown()) {

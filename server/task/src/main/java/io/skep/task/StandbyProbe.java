@@ -88,8 +88,8 @@ final class StandbyProbe {
         StandbyCheck.Builder check = StandbyCheck.newBuilder().setDuty(duty);
         try {
             List<Task> own = executor.tasks()
-                    .filter(each ->
-                            each.getServiceId().equals(task.getServiceId()) && ContainerStates.isRunning(executor.find(each.getId())))
+                    .filter(each -> each.getServiceId().equals(task.getServiceId())
+                            && ContainerStates.isRunning(executor.find(each.getId())))
                     .toList();
             if (!(own.isEmpty() ? checkStart(check) : describeRunning(own, check))) {
                 return null;

@@ -187,7 +187,11 @@ final class TaskPreparer {
             return "";
         } catch (EngineException e) {
             cancellation.check();
-            LOG.info("failed to pull image: task.id={} service.id={}: {}", task().getId(), task().getServiceId(), e.text());
+            LOG.info(
+                    "failed to pull image: task.id={} service.id={}: {}",
+                    task().getId(),
+                    task().getServiceId(),
+                    e.text());
             return e.text();
         } catch (InterruptedException e) {
             cancellation.check();

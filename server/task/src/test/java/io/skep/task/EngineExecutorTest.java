@@ -359,7 +359,8 @@ final class EngineExecutorTest {
         worker.assign(task.toBuilder(), TaskState.RUNNING);
         until(TaskState.RUNNING);
         Container container = engine.containers().require("web.3.one");
-        TaskCheck check = new TaskCheck(worker.executor.observerContext(), container, Set.of(), new QueueWatch(Set.of()));
+        TaskCheck check =
+                new TaskCheck(worker.executor.observerContext(), container, Set.of(), new QueueWatch(Set.of()));
         assertThat(brokenSteps(check, task)).isEmpty();
 
         try (var _ = worker.jobs.pauses().pause(List.of(container))) {

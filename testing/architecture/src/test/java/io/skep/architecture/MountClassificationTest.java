@@ -98,7 +98,8 @@ final class MountClassificationTest {
             for (Path file : Project.files(Project.ROOT.resolve(module).resolve("target/classes"), ".class")) {
                 for (PoolEntry entry : ClassFile.of().parse(file).constantPool()) {
                     if (entry instanceof MemberRefEntry member
-                            && members.matcher(member.owner().asInternalName() + "." + member.name().stringValue())
+                            && members.matcher(member.owner().asInternalName() + "."
+                                            + member.name().stringValue())
                                     .matches()
                             && included.test(file)) {
                         users.add(String.valueOf(file.getFileName()).split("[$.]", 2)[0]);

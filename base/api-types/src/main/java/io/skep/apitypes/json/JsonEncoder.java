@@ -15,7 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts API records to the maps, lists, strings, decimals and booleans that {@link io.skep.common.json.JsonTree} reads.
+ * Converts API records to the maps, lists, strings, decimals and booleans that {@link io.skep.common.json.JsonTree}
+ * reads.
  */
 public final class JsonEncoder {
     /** Go's zero time, which stands for an unset timestamp. In Java that is {@link Instant#EPOCH}. */

@@ -1,7 +1,5 @@
 package io.skep.common.label;
 
-import static io.skep.common.label.LabelTarget.IMAGE;
-
 /** The labels that {@code docker stack deploy} gives to a stack's objects. */
 public final class StackLabels {
     /** The name of the stack. */

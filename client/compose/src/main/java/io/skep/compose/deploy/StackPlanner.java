@@ -239,7 +239,8 @@ public final class StackPlanner {
                             + DeployedService.mode(wanted) + "; remove it first: skep service rm " + service.name());
         }
         String named = service.image().isEmpty() ? image.reference().split("@", 2)[0] : service.image();
-        Map<String, Object> spec = SpecEdits.with(files.withDigests(service.spec()), named, "Labels", StackLabels.IMAGE);
+        Map<String, Object> spec =
+                SpecEdits.with(files.withDigests(service.spec()), named, "Labels", StackLabels.IMAGE);
         for (Map.Entry<String, String> label : labels.entrySet()) {
             spec = SpecEdits.with(spec, label.getValue(), "Labels", label.getKey());
         }

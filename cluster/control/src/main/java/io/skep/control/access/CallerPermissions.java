@@ -143,7 +143,8 @@ public final class CallerPermissions {
 
     /** Returns whether a rule makes its subject an operator of a whole stack. */
     public static boolean operates(AccessRule rule, String stack) {
-        return best(List.of(rule)).getNumber() >= Role.OPERATOR_VALUE && covers(rule, Map.of(StackLabels.NAMESPACE, stack));
+        return best(List.of(rule)).getNumber() >= Role.OPERATOR_VALUE
+                && covers(rule, Map.of(StackLabels.NAMESPACE, stack));
     }
 
     private Role roleFor(Map<String, String> labels) {

@@ -66,9 +66,7 @@ public final class GossipPresence {
     }
 
     private static boolean shouldGossip(Node node) {
-        return Nodes.isReady(node)
-                && Nodes.withoutExecutor(node).isEmpty()
-                && Nodes.blockingCondition(node) == null;
+        return Nodes.isReady(node) && Nodes.withoutExecutor(node).isEmpty() && Nodes.blockingCondition(node) == null;
     }
 
     private static Stream<String> addresses(Node node) {

@@ -147,7 +147,8 @@ public final class DataUsers {
                     .sorted(Comparator.comparing(TaskStates::createdAt).thenComparing(Task::getId))
                     .forEach(task -> slots.put(task.getSlot(), task));
             for (Task task : slots.values()) {
-                current.add(task.toBuilder().setSpec(service.getSpec().getTask()).build());
+                current.add(
+                        task.toBuilder().setSpec(service.getSpec().getTask()).build());
             }
         }
         return current;
@@ -160,7 +161,8 @@ public final class DataUsers {
     public static List<Task> idleTasks(ClusterState state) {
         return movableServices(state).stream()
                 .filter(service -> desiredTasks(state, service).findAny().isEmpty())
-                .flatMap(service -> ServiceSlots.withData(state, service).stream().map(slot -> nextTask(service, slot)))
+                .flatMap(service ->
+                        ServiceSlots.withData(state, service).stream().map(slot -> nextTask(service, slot)))
                 .toList();
     }
 

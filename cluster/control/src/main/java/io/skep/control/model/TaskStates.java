@@ -53,9 +53,7 @@ public final class TaskStates {
 
     /** Returns whether a node must not keep its tasks: it is gone, down or drained. */
     public static boolean evictsTasks(@Nullable Node node) {
-        return node == null
-                || Nodes.isDown(node)
-                || node.getSpec().getAvailability() == Availability.DRAIN;
+        return node == null || Nodes.isDown(node) || node.getSpec().getAvailability() == Availability.DRAIN;
     }
 
     /**

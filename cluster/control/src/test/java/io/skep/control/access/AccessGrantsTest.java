@@ -64,8 +64,7 @@ class AccessGrantsTest {
 
     private static ServiceSpec.Builder spec(String stack, String name) {
         return ControlFixtures.spec(name, 1)
-                .setAnnotations(
-                        stack.isEmpty() ? name(name) : name(name).putLabels(StackLabels.NAMESPACE, stack));
+                .setAnnotations(stack.isEmpty() ? name(name) : name(name).putLabels(StackLabels.NAMESPACE, stack));
     }
 
     private static ServiceSpec.Builder container(Consumer<ContainerSpec.Builder> change) {

@@ -37,9 +37,7 @@ class CallerPermissionsTest {
     }
 
     private static Annotations stack(String name) {
-        return Annotations.newBuilder()
-                .putLabels(StackLabels.NAMESPACE, name)
-                .build();
+        return Annotations.newBuilder().putLabels(StackLabels.NAMESPACE, name).build();
     }
 
     @Test

@@ -42,8 +42,7 @@ final class NetworkModePolicyTest {
     NetworkModePolicyTest() {
         for (String stack : List.of("shop", "infra", "bank")) {
             services.run(creation(NetworkSpec.newBuilder()
-                    .setAnnotations(
-                            ControlFixtures.name(stack + "_net").putLabels(StackLabels.NAMESPACE, stack))));
+                    .setAnnotations(ControlFixtures.name(stack + "_net").putLabels(StackLabels.NAMESPACE, stack))));
         }
     }
 

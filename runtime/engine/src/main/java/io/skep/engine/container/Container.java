@@ -53,7 +53,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each start creates a {@link ContainerRun}, prepared by {@link RunLauncher}. A virtual thread waits for its exit,
  * releases networks and mounts, records the exit status, and has {@link RestartManager} schedule the next run if the
- * restart policy requires it. The record is in a {@link LockedRecord}, which {@link ContainerFreezer} and {@link ContainerConnections} change too.
+ * restart policy requires it. The record is in a {@link LockedRecord}, which {@link ContainerFreezer} and
+ * {@link ContainerConnections} change too.
  *
  * <p>Thread-safe. Mutating methods hold {@link #lock}, also during containerd calls, so changes to one container are
  * serialized. Waiting for an exit does not hold the lock.
@@ -243,7 +244,8 @@ public final class Container implements CommitSource {
             }
             restarts.cancel();
             try {
-                stored.updateState(state -> state.setStatus(ContainerStatus.REMOVING).setSupposedToRun(false));
+                stored.updateState(
+                        state -> state.setStatus(ContainerStatus.REMOVING).setSupposedToRun(false));
                 pendingCleanups.retry();
                 connections.leaveAll();
                 context.mounts().release(record(), volumes);
@@ -254,7 +256,8 @@ public final class Container implements CommitSource {
                 storage.delete();
                 context.records().delete(id());
             } catch (IOException | RuntimeException e) {
-                stored.updateState(state -> state.setStatus(ContainerStatus.DEAD).setError(String.valueOf(e.getMessage())));
+                stored.updateState(
+                        state -> state.setStatus(ContainerStatus.DEAD).setError(String.valueOf(e.getMessage())));
                 throw EngineException.internal(
                         "failed to remove container " + id() + ": " + e.getMessage() + "; retry the removal", e);
             }
@@ -341,7 +344,8 @@ public final class Container implements CommitSource {
     /** Starts a run. Called under the lock. A failure releases everything and records the error. */
     private void launch() {
         long startNanos = System.nanoTime();
-        ContainerStatus statusOnFailure = stored.status() == ContainerStatus.RESTARTING ? ContainerStatus.EXITED : stored.status();
+        ContainerStatus statusOnFailure =
+                stored.status() == ContainerStatus.RESTARTING ? ContainerStatus.EXITED : stored.status();
         stored.updateState(state -> state.setSupposedToRun(true).clearStoppedAtShutdown());
         ContainerRun newRun = null;
         pendingCleanups.retry();
@@ -459,10 +463,11 @@ public final class Container implements CommitSource {
             boolean byPolicy = !atShutdown && RestartManager.shouldRestart(record(), exit.code());
             restarting = byPolicy || restartedByUser;
             remove = !restarting && !atShutdown && record().getHostConfig().getAutoRemove();
-            stored.updateState(state -> state.setStatus(restarting ? ContainerStatus.RESTARTING : ContainerStatus.EXITED)
-                    .setSupposedToRun(restarting || atShutdown)
-                    .setPid(0)
-                    .setRestartCount(state.getRestartCount() + (byPolicy ? 1 : 0)));
+            stored.updateState(
+                    state -> state.setStatus(restarting ? ContainerStatus.RESTARTING : ContainerStatus.EXITED)
+                            .setSupposedToRun(restarting || atShutdown)
+                            .setPid(0)
+                            .setRestartCount(state.getRestartCount() + (byPolicy ? 1 : 0)));
             if (byPolicy) {
                 restarts.scheduleAfterRun(uptime);
             }
@@ -535,7 +540,8 @@ public final class Container implements CommitSource {
     private void relaunch() {
         lock.lock();
         try {
-            if (stored.status() != ContainerStatus.RESTARTING || context.shuttingDown().get()) {
+            if (stored.status() != ContainerStatus.RESTARTING
+                    || context.shuttingDown().get()) {
                 return;
             }
             try {
@@ -666,7 +672,8 @@ public final class Container implements CommitSource {
             stored.updateState(state -> state.setStoppedByUser(true));
             if (stored.status() == ContainerStatus.RESTARTING) {
                 restarts.cancel();
-                stored.updateState(state -> state.setStatus(ContainerStatus.EXITED).setSupposedToRun(false));
+                stored.updateState(
+                        state -> state.setStatus(ContainerStatus.EXITED).setSupposedToRun(false));
                 endRestarts();
                 return;
             }
@@ -954,7 +961,8 @@ public final class Container implements CommitSource {
      * @param previous the last sample, or null
      */
     public ContainerStats statistics(@Nullable ContainerStats previous) {
-        return ContainerStatsCollector.sample(record(), previous, context.clock().instant());
+        return ContainerStatsCollector.sample(
+                record(), previous, context.clock().instant());
     }
 
     /** Returns a reader of the resource counters; null unless the container is running or paused. */

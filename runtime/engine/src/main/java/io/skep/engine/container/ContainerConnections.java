@@ -34,7 +34,8 @@ public final class ContainerConnections {
         try {
             rejectIfRemoving();
             long startNanos = System.nanoTime();
-            Map.Entry<String, EndpointSettings> endpoint = context.networking().connect(stored.get(), network, requested);
+            Map.Entry<String, EndpointSettings> endpoint =
+                    context.networking().connect(stored.get(), network, requested);
             context.timings().finished(Operation.NETWORK_ACTION, "connect", startNanos);
             stored.save(stored.get().toBuilder()
                     .putEndpoints(endpoint.getKey(), endpoint.getValue())
@@ -70,7 +71,8 @@ public final class ContainerConnections {
                     .filter(link -> !link.endsWith("/" + alias))
                     .toList();
             if (remaining.size() == host.getLinksCount()) {
-                throw EngineException.notFound("No such container: " + stored.get().getName() + "/" + alias);
+                throw EngineException.notFound(
+                        "No such container: " + stored.get().getName() + "/" + alias);
             }
             stored.save(stored.get().toBuilder()
                     .setHostConfig(host.toBuilder().clearLinks().addAllLinks(remaining))
@@ -96,7 +98,8 @@ public final class ContainerConnections {
 
     void clearEndpointState() {
         ContainerRecord.Builder cleared = stored.get().toBuilder().clearPorts().clearSandboxKey();
-        stored.get().getEndpointsMap()
+        stored.get()
+                .getEndpointsMap()
                 .forEach((network, settings) ->
                         cleared.putEndpoints(network, context.networking().requestedSettings(settings)));
         stored.setUnsaved(cleared.build());

@@ -131,8 +131,8 @@ final class ContainerFreezer {
     private void awaitBriefPause() {
         try {
             if (!briefPause.await(1, TimeUnit.MINUTES)) {
-                throw EngineException.conflict(
-                        "Container " + stored.id() + " is paused for a backup or copy of its data; retry when that has ended");
+                throw EngineException.conflict("Container " + stored.id()
+                        + " is paused for a backup or copy of its data; retry when that has ended");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -143,7 +143,8 @@ final class ContainerFreezer {
         switch (stored.status()) {
             case RUNNING -> {}
             case PAUSED ->
-                throw EngineException.conflict("Container " + stored.id() + " is paused, unpause the container before exec");
+                throw EngineException.conflict(
+                        "Container " + stored.id() + " is paused, unpause the container before exec");
             case RESTARTING ->
                 throw EngineException.conflict(
                         "Container " + stored.id() + " is restarting, wait until the container is running");

@@ -19,7 +19,10 @@ final class ContainerRoot {
     private final Supplier<@Nullable ContainerRun> run;
 
     ContainerRoot(
-            ContainerContext context, LockedRecord stored, ContainerdTasks tasks, Supplier<@Nullable ContainerRun> run) {
+            ContainerContext context,
+            LockedRecord stored,
+            ContainerdTasks tasks,
+            Supplier<@Nullable ContainerRun> run) {
         this.context = context;
         this.stored = stored;
         this.tasks = tasks;
@@ -31,8 +34,7 @@ final class ContainerRoot {
      *
      * @param withVolumes whether to mount a stopped container's volumes too
      */
-    <T> T use(boolean readOnly, boolean withVolumes, ContainerFiles.RootAction<T> action)
-            throws IOException {
+    <T> T use(boolean readOnly, boolean withVolumes, ContainerFiles.RootAction<T> action) throws IOException {
         while (true) {
             ContainerRun current;
             stored.lock().lock();

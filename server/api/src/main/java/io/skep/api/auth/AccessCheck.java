@@ -231,8 +231,7 @@ final class AccessCheck {
         Annotations.Builder annotations = Annotations.newBuilder().setName(name);
         String refusal = of(permissions, create(annotations));
         for (int end = name.length(); refusal != null && end > 0; end = name.lastIndexOf('_', end - 1)) {
-            refusal = of(
-                    permissions, create(annotations.putLabels(StackLabels.NAMESPACE, name.substring(0, end))));
+            refusal = of(permissions, create(annotations.putLabels(StackLabels.NAMESPACE, name.substring(0, end))));
         }
         return refusal;
     }

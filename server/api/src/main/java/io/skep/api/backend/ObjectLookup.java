@@ -47,19 +47,13 @@ public final class ObjectLookup {
 
     /** Finds a node, preferring the ready one: a host that has joined again is listed twice under its name. */
     public static Node findReadyNode(ClusterState state, String input) {
-        List<Node> ready = list(
-                state,
-                Kind.NODE,
-                node -> nodeName(node).equals(input) && Nodes.isReady(node));
+        List<Node> ready = list(state, Kind.NODE, node -> nodeName(node).equals(input) && Nodes.isReady(node));
         return ready.size() == 1 && state.nodes().get(input) == null ? ready.getFirst() : find(state, Kind.NODE, input);
     }
 
     /** Finds a node to remove. Of several with one name, that is the only one that is down. */
     public static Node findLostNode(ClusterState state, String input) {
-        List<Node> down = list(
-                state,
-                Kind.NODE,
-                node -> nodeName(node).equals(input) && Nodes.isDown(node));
+        List<Node> down = list(state, Kind.NODE, node -> nodeName(node).equals(input) && Nodes.isDown(node));
         return down.size() == 1 && state.nodes().get(input) == null ? down.getFirst() : find(state, Kind.NODE, input);
     }
 

@@ -116,9 +116,7 @@ public final class ProxyEndpoints {
         ProxySettings settings = RouteTable.settings(state);
         ProxyStatus status = new ProxyStatus(state, visible, cluster.now());
         List<Node> nodes = visible.nodes().values().stream()
-                .filter(node -> settings.getEnabled()
-                        && Nodes.isReady(node)
-                        && NodeCapabilities.runsProxy(node))
+                .filter(node -> settings.getEnabled() && Nodes.isReady(node) && NodeCapabilities.runsProxy(node))
                 .sorted(Comparator.comparing(DisplayFormat::name))
                 .toList();
         List<Finding> findings = Stream.of(

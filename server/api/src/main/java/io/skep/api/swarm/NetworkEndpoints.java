@@ -321,13 +321,18 @@ public final class NetworkEndpoints {
         engineProvider
                 .containers()
                 .require(request.getContainer())
-                .connections().connect(reference(call), request.getEndpointConfig());
+                .connections()
+                .connect(reference(call), request.getEndpointConfig());
         return Reply.empty(200);
     }
 
     private Reply disconnect(Call call) {
         DisconnectNetwork request = RecordJson.read(call, DisconnectNetwork.getDefaultInstance());
-        engineProvider.containers().require(request.getContainer()).connections().disconnect(reference(call));
+        engineProvider
+                .containers()
+                .require(request.getContainer())
+                .connections()
+                .disconnect(reference(call));
         return Reply.empty(200);
     }
 

@@ -52,9 +52,8 @@ final class UsageTotals {
         Service service = visible.services().byName(subject.getService());
         return service != null
                 && (stack.isEmpty()
-                        || stack.equals(service.getSpec()
-                                .getAnnotations()
-                                .getLabelsOrDefault(StackLabels.NAMESPACE, "")));
+                        || stack.equals(
+                                service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "")));
     }
 
     synchronized UsageBlock toBlock() {

@@ -48,8 +48,7 @@ final class NodePaths {
                 .forEach(path -> asked.addPathsBuilder().setPath(path));
         VolumeSurvey question = asked.build();
         return answers(nodes.stream()
-                .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS
-                        && !Nodes.isDown(node))
+                .filter(node -> NodeCapabilities.featureLevel(node) >= FeatureLevel.APPLICATIONS && !Nodes.isDown(node))
                 .map(node -> call(cluster, node, question))
                 .toList());
     }

@@ -438,10 +438,9 @@ class AccessOverTlsTest {
                 .getMeta()
                 .getVersion()
                 .getIndex();
-        String ephemeral =
-                "{'Name': 'shop_db', 'Labels': {'" + StackLabels.NAMESPACE + "': 'shop'}, 'TaskTemplate':"
-                        + " {'ContainerSpec': {'Image': 'db:1', 'Mounts': [{'Type': 'volume', 'Source': 'shop_data', 'Target': '/data',"
-                        + " 'VolumeOptions': {'Labels': {'io.skep.volume': 'ephemeral'}}}]}}}";
+        String ephemeral = "{'Name': 'shop_db', 'Labels': {'" + StackLabels.NAMESPACE + "': 'shop'}, 'TaskTemplate':"
+                + " {'ContainerSpec': {'Image': 'db:1', 'Mounts': [{'Type': 'volume', 'Source': 'shop_data', 'Target': '/data',"
+                + " 'VolumeOptions': {'Labels': {'io.skep.volume': 'ephemeral'}}}]}}}";
 
         assertThat(post("otto", "/services/shop_db/update?version=" + version + "&", ephemeral)
                         .body())

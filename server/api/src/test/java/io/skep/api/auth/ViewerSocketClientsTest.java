@@ -97,8 +97,7 @@ class ViewerSocketClientsTest {
             Path administrators = directory.resolve("api.sock");
             server.listen(new ListenAddress.Unix(administrators, ""));
             SocketApi administrator = new SocketApi(administrators);
-            String label =
-                    "\"Labels\": {\"" + StackLabels.NAMESPACE + "\": \"shop\", \"traefik.enable\": \"true\"}";
+            String label = "\"Labels\": {\"" + StackLabels.NAMESPACE + "\": \"shop\", \"traefik.enable\": \"true\"}";
             administrator.send(
                     "POST",
                     "/networks/create",

@@ -175,9 +175,7 @@ final class ClusterMetrics {
                 : id.and("service", DisplayFormat.serviceName(service))
                         .andUnlessEmpty(
                                 "stack",
-                                service.getSpec()
-                                        .getAnnotations()
-                                        .getLabelsOrDefault(StackLabels.NAMESPACE, ""));
+                                service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, ""));
     }
 
     private MetricLabels labels(Node node) {

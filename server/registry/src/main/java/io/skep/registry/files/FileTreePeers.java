@@ -147,8 +147,7 @@ public final class FileTreePeers {
     /** A manager that was demoted before its successor had everything keeps its replica for a while. */
     private List<Node> workers(ClusterState state) {
         return supporting(state.nodes().values().stream())
-                .filter(node ->
-                        node.getRole() == NodeRole.WORKER && Nodes.isReady(node))
+                .filter(node -> node.getRole() == NodeRole.WORKER && Nodes.isReady(node))
                 .sorted(Comparator.comparingLong(
                         node -> -node.getMeta().getVersion().getIndex()))
                 .limit(WORKERS_MAX)

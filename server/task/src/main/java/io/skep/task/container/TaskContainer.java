@@ -66,7 +66,8 @@ public record TaskContainer(String name, CreateContainer create) {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
     private static final Set<String> PREDEFINED_NETWORKS = Set.of("bridge", "host", "none");
     /** The network drivers that this node reports to the managers, by Docker's names. */
-    public static final List<String> NETWORK_DRIVERS = List.of("bridge", "host", "ipvlan", "macvlan", "null", "overlay");
+    public static final List<String> NETWORK_DRIVERS =
+            List.of("bridge", "host", "ipvlan", "macvlan", "null", "overlay");
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
@@ -522,7 +523,9 @@ public record TaskContainer(String name, CreateContainer create) {
     /** Returns the {@link #hostPorts} of a task as its running container has published them. */
     public static PortStatus portStatus(Task task, ContainerRecord container) {
         PortStatus.Builder ports = PortStatus.newBuilder();
-        hostPorts(task).forEach(port -> ports.addPorts(published(port, container.getPortsMap().get(containerPort(port)))));
+        hostPorts(task)
+                .forEach(port ->
+                        ports.addPorts(published(port, container.getPortsMap().get(containerPort(port)))));
         return ports.build();
     }
 

@@ -45,14 +45,14 @@ public final class TaskNetworkMode {
     /** Returns a running task container in the network namespace of a container, or null. */
     public static @Nullable Container runningCompanion(Containers containers, Container provider) {
         String mode = CONTAINER + provider.id();
-        return containers
-                .find(record -> record.getHostConfig().getNetworkMode().equals(mode)
-                        && record.getConfig().containsLabels(TaskContainer.LABEL_TASK)
-                        && hasProcess(record.getState()));
+        return containers.find(record -> record.getHostConfig().getNetworkMode().equals(mode)
+                && record.getConfig().containsLabels(TaskContainer.LABEL_TASK)
+                && hasProcess(record.getState()));
     }
 
     /** Returns the create request with the network options. A companion waits until its provider has a container. */
-    public static CreateContainer apply(CreateContainer create, Task task, @Nullable Container provider) throws TaskFailure {
+    public static CreateContainer apply(CreateContainer create, Task task, @Nullable Container provider)
+            throws TaskFailure {
         CreateContainer.Builder applied = create.toBuilder();
         if (isCompanion(task)) {
             if (provider == null) {

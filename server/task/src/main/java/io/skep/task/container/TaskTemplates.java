@@ -47,7 +47,11 @@ public final class TaskTemplates {
         return expand(what, text, Map.of());
     }
 
-    /** @param calls the functions available to the template */
+    /**
+     * Expands a template in the task's spec.
+     *
+     * @param calls the functions available to the template
+     */
     public String expand(String what, String text, Map<String, Template.TemplateFunction> calls) {
         try {
             return values.expand(what, text, calls);

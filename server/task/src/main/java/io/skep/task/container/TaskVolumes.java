@@ -182,13 +182,15 @@ public final class TaskVolumes {
      * Swaps a volume's data with a directory, unless its generation differs from the expected one. A task updates the
      * generation before it starts.
      */
-    public synchronized void exchangeData(Volume volume, @Nullable VolumeGeneration expected, Path other) throws IOException {
+    public synchronized void exchangeData(Volume volume, @Nullable VolumeGeneration expected, Path other)
+            throws IOException {
         requireGeneration(volume, expected);
         PathExchange.exchange(Path.of(volume.getMountpoint()), other);
     }
 
     /** Like {@link #exchangeData} for a volume on another disk, whose former data is kept there. */
-    public synchronized void replaceData(Volume volume, @Nullable VolumeGeneration expected, Path staged) throws IOException {
+    public synchronized void replaceData(Volume volume, @Nullable VolumeGeneration expected, Path staged)
+            throws IOException {
         requireGeneration(volume, expected);
         var _ = volumes.get().staging().replace(staged, volume.getName());
     }

@@ -58,7 +58,11 @@ public final class ContainerAttachments implements SwarmNetworkAttacher {
         this.containers = containers;
     }
 
-    /** @param next the client for the managers; null once the node has left the swarm */
+    /**
+     * Sets how containers get their addresses in swarm networks.
+     *
+     * @param next the client for the managers; null once the node has left the swarm
+     */
     public void setAttacher(@Nullable NetworkAttacher next) {
         attacher = next;
     }

@@ -38,7 +38,8 @@ final class MountProbe {
      * @param state null unless the cluster remembers the host path
      * @param isEmpty whether the mount is for data, and has never been seen with a file
      */
-    public record Result(@Nullable HostPathState state, @Nullable MountFault fault, boolean isEmpty) {}
+    public record Result(
+            @Nullable HostPathState state, @Nullable MountFault fault, boolean isEmpty) {}
 
     /**
      * @param hostPath empty for a mount without one

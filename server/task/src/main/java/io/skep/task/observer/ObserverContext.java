@@ -7,4 +7,5 @@ import io.skep.task.network.TaskNetworks;
 import java.util.function.Supplier;
 
 /** The parts of a node that the checks of its running tasks use. */
-public record ObserverContext(Containers containers, TaskNetworks networks, BackupPauses pauses, Supplier<TaskNode> node) {}
+public record ObserverContext(
+        Containers containers, TaskNetworks networks, BackupPauses pauses, Supplier<TaskNode> node) {}

@@ -124,7 +124,7 @@ public final class StorageWatch {
     }
 
     /** Checks the mounts of a running container, and returns whether the report has changed. */
-    public boolean poll(Task task, Container container) throws InterruptedException {
+    boolean poll(Task task, Container container) throws InterruptedException {
         ContainerRecord record = container.record();
         if (record.getMountsCount() == 0 || record.getState().getPid() == 0) {
             return false;

@@ -45,7 +45,11 @@ public final class TaskCheck {
     private static final String CONTAINER_MODE = "container:";
     private static final String NET_CHECK = "to list all differences, run on its node:\nskep net check";
 
-    /** @param sockets null if they are unknown */
+    /**
+     * What one check has found.
+     *
+     * @param sockets null if they are unknown
+     */
     public record Result(@Nullable Set<ListeningSocket> sockets, List<BrokenStep> broken) {}
 
     private final ObserverContext context;
@@ -230,8 +234,7 @@ public final class TaskCheck {
             if (listeners.isEmpty()) {
                 continue;
             }
-            if (target.isEmpty()
-                    || (usesMesh(task, port) && !context.networks().hasGatewayBridge(container))) {
+            if (target.isEmpty() || (usesMesh(task, port) && !context.networks().hasGatewayBridge(container))) {
                 broken.add(step(
                         Step.PORT,
                         "has no interface that its published port " + port + "/tcp can lead to",

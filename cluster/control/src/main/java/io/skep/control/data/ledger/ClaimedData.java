@@ -70,7 +70,11 @@ public final class ClaimedData {
         }
         Map<String, Set<String>> sources = new TreeMap<>();
         DataMount.of(service, 1).forEach(mount -> sources.put(mount.source(), new HashSet<>()));
-        MountData.declared(service).stream().filter(mount -> mount instanceof MountData.External && mount.isWritableData() && !mount.name().isEmpty()).forEach(mount -> sources.put(mount.name(), new HashSet<>()));
+        MountData.declared(service).stream()
+                .filter(mount -> mount instanceof MountData.External
+                        && mount.isWritableData()
+                        && !mount.name().isEmpty())
+                .forEach(mount -> sources.put(mount.name(), new HashSet<>()));
         String name = service.getSpec().getAnnotations().getName();
         StackClaim identity = StackClaim.newBuilder()
                 .setStack(stack)

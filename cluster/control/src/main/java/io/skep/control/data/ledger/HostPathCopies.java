@@ -74,9 +74,7 @@ final class HostPathCopies {
                         && !use.getPerNode()
                         && on(data, use.getNodeId()) == null)
                 .flatMap(use -> Stream.ofNullable(state.nodes().get(use.getNodeId())))
-                .filter(node -> Nodes.isDown(node)
-                        && NodeCapabilities.featureLevel(node) > 0
-                        && !reports(node))
+                .filter(node -> Nodes.isDown(node) && NodeCapabilities.featureLevel(node) > 0 && !reports(node))
                 .findFirst()
                 .map(node -> HostPathCopy.newBuilder()
                         .setNodeId(node.getId())

@@ -49,13 +49,15 @@ record HostPathMount(String service, String path, Mount mount, boolean single, S
                 : service.hasReplicated() && service.getReplicated().getReplicas() <= 1;
         List<HostPathMount> found = new ArrayList<>();
         for (MountData data : MountData.declared(task)) {
- if (data instanceof MountData.HostPath host
+            if (data instanceof MountData.HostPath host
                     && host.belongsToApplication()
                     && !host.isDisposable(service.getAnnotations())
                     && !host.providesMounts()) {
                 found.add(new HostPathMount(
                         service.getAnnotations().getName(),
-                        host.path(), host.mount(), single,
+                        host.path(),
+                        host.mount(),
+                        single,
                         MountLabels.projectDirectory(service.getAnnotations().getLabelsMap(), host.target())));
             }
         }

@@ -51,7 +51,7 @@ public final class ManagedBinds {
      *
      * @throws CommandException if it lists something other than a bind with an application's data
      */
-    public static void check(ServiceSpec spec) {
+    static void check(ServiceSpec spec) {
         for (String target : targets(spec.getAnnotations())) {
             if (spec.hasGlobal() || spec.hasGlobalJob()) {
                 throw invalid(target, "a global service has its own directory on each node; remove the label");

@@ -83,8 +83,7 @@ public record NamedMount(String name, boolean perSlot, Mount mount) {
             }
         }
         // Slot 0 is also the first of a job, whose binds only protection lists.
-        if ((slot != 0 || service.containsLabels(SkepLabel.PROTECT_MOUNTS.key()))
-                && isLabelled(service)) {
+        if ((slot != 0 || service.containsLabels(SkepLabel.PROTECT_MOUNTS.key())) && isLabelled(service)) {
             BackupMounts.imageVolumes(spec, service).forEach(mount -> found.add(anonymous(service, slot, mount)));
             spec.getContainer().getMountsList().stream()
                     .filter(mount ->

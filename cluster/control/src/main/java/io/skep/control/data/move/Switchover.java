@@ -44,8 +44,7 @@ public final class Switchover {
         boolean inSync = isInSync(cluster, state);
         if (state.getPhase() == Phase.WAITING) {
             VolumeGroup group = new VolumeGroups(cluster).smallest(volumes);
-            String rejection =
-                    Nodes.isReady(cluster, target.getId()) ? rejection(cluster, group, target, check) : null;
+            String rejection = Nodes.isReady(cluster, target.getId()) ? rejection(cluster, group, target, check) : null;
             if (group.volumes().size() != volumes.size() || !hasWholeSets(volumes, state)) {
                 move.end(Phase.FAILED, "a task got another pinned volume during the move; start the move again");
             } else if (rejection != null) {

@@ -125,7 +125,8 @@ public record VolumeGroup(String sourceId, List<VolumeRecord> volumes, List<Task
         } else if (!Nodes.isReady(target)) {
             return "it is down; wait for it, or choose another node";
         } else if (target.getSpec().getAvailability() != Availability.ACTIVE) {
-            return "it is " + (Nodes.isDrained(target) ? "drained" : "paused") + "; activate it, or choose another node";
+            return "it is " + (Nodes.isDrained(target) ? "drained" : "paused")
+                    + "; activate it, or choose another node";
         }
         for (VolumeRecord volume : volumes) {
             if (Replicas.isReplicated(volume)) {

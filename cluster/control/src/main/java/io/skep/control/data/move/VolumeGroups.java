@@ -33,7 +33,8 @@ public final class VolumeGroups {
         this.state = state;
         this.networkGroups = new NetworkGroups(state);
         this.periodicByStack = state.volumes().values().stream()
-                .filter(volume -> PeriodicCopies.isActive(volume) && !volume.getStack().isEmpty())
+                .filter(volume ->
+                        PeriodicCopies.isActive(volume) && !volume.getStack().isEmpty())
                 .collect(Collectors.groupingBy(VolumeRecord::getStack));
     }
 
@@ -97,8 +98,9 @@ public final class VolumeGroups {
 
     private List<Task> currentTasks(VolumeRecord volume) {
         if (currentByVolume == null) {
-            currentByVolume =
-                    byVolume(DataUsers.currentTasks(state), task -> NamedMount.of(task).stream().map(NamedMount::name));
+            currentByVolume = byVolume(
+                    DataUsers.currentTasks(state),
+                    task -> NamedMount.of(task).stream().map(NamedMount::name));
         }
         return currentByVolume.getOrDefault(volume.getName(), List.of());
     }
@@ -106,7 +108,9 @@ public final class VolumeGroups {
     private static Map<String, List<Task>> byVolume(List<Task> tasks, Function<Task, Stream<String>> volumes) {
         Map<String, List<Task>> index = new HashMap<>();
         for (Task task : tasks) {
-            volumes.apply(task).forEach(name -> index.computeIfAbsent(name, _ -> new ArrayList<>()).add(task));
+            volumes.apply(task)
+                    .forEach(name ->
+                            index.computeIfAbsent(name, _ -> new ArrayList<>()).add(task));
         }
         return index;
     }
@@ -122,7 +126,8 @@ public final class VolumeGroups {
         VolumeGroup whole = needed;
         for (int size = 0; size < whole.volumes().size(); ) {
             size = whole.volumes().size();
-            Stream<VolumeRecord> others = idleTasks(whole).stream().flatMap(task -> pinnedVolumes(task, needed.sourceId()));
+            Stream<VolumeRecord> others =
+                    idleTasks(whole).stream().flatMap(task -> pinnedVolumes(task, needed.sourceId()));
             whole = smallest(Stream.concat(whole.volumes().stream(), others).toList());
         }
         return whole;
@@ -130,6 +135,7 @@ public final class VolumeGroups {
 
     private Stream<VolumeRecord> pinnedVolumes(Task task, String ownerId) {
         return VolumePlacement.of(state, task).volumes().stream()
-                .filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED && volume.getNodeId().equals(ownerId));
+                .filter(volume -> volume.getKind() == VolumeRecord.Kind.PINNED
+                        && volume.getNodeId().equals(ownerId));
     }
 }

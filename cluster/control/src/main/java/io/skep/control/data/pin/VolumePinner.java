@@ -341,7 +341,8 @@ public final class VolumePinner implements Loop {
         // Only a survey tells whether an external volume has a driver.
         boolean byProtection = !mount.isBind()
                 && ProtectedMounts.lists(service, mount.mount().getTarget())
-                && (labels(mount).containsKey(StackLabels.NAMESPACE) || !copies(mount).isEmpty());
+                && (labels(mount).containsKey(StackLabels.NAMESPACE)
+                        || !copies(mount).isEmpty());
         if (!byPolicy && !byProtection && !mount.isKeptBy(spec)) {
             return false;
         }

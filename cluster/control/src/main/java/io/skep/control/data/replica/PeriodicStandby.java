@@ -79,9 +79,8 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
             return present;
         }
         List<Node> capable = state.nodes().values().stream()
-                .filter(node -> other(node.getId()) != null
-                        && unsupported(node) == null
-                        && Nodes.isReady(state, node.getId()))
+                .filter(node ->
+                        other(node.getId()) != null && unsupported(node) == null && Nodes.isReady(state, node.getId()))
                 .toList();
         List<Node> fit = capable.stream().filter(node -> unfit(node) == null).toList();
         if (fit.isEmpty() && present != null) {
@@ -159,8 +158,7 @@ record PeriodicStandby(ClusterState state, VolumeGroup group, PeriodicSet set, M
     private String guardId() {
         return Stream.of(set.sourceId(), holderId())
                         .map(state.nodes()::get)
-                        .allMatch(
-                                node -> node != null && !Nodes.isLost(state, node.getId()) && !wouldEndQuorum(node))
+                        .allMatch(node -> node != null && !Nodes.isLost(state, node.getId()) && !wouldEndQuorum(node))
                 ? holderId()
                 : "";
     }

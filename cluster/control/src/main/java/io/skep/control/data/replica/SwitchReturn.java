@@ -63,8 +63,7 @@ final class SwitchReturn {
             return;
         }
         ClusterState state = transaction.state();
-        boolean draining =
-                Nodes.isDrained(state.nodes().get(volume.getMove().getSourceId()));
+        boolean draining = Nodes.isDrained(state.nodes().get(volume.getMove().getSourceId()));
         new Move(
                         transaction,
                         now,

@@ -175,9 +175,7 @@ public final class ProtectionFindings {
                             "its data is on " + VolumeRecords.ownerName(state, volume) + ", away from its home " + home
                                     + ", whose files are not live",
                             new Hint(
-                                    (Nodes.isReady(
-                                                            state,
-                                                            volume.getPeriodic().getHomeId())
+                                    (Nodes.isReady(state, volume.getPeriodic().getHomeId())
                                                     ? ""
                                                     : "once " + home + " is back, ")
                                             + "take it home, which loses nothing",

@@ -67,7 +67,7 @@ public final class StandbyTaskSpecs {
                 .clearConfigs()
                 .clearMounts();
         for (MountData data : MountData.declared(whole.getSpec())) {
- container.addMounts(data instanceof MountData.External external ? external.withoutOptions() : data.mount());
+            container.addMounts(data instanceof MountData.External external ? external.withoutOptions() : data.mount());
         }
         return task;
     }

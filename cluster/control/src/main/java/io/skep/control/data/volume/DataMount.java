@@ -94,8 +94,8 @@ public record DataMount(
             }
         }
         for (MountData data : MountData.declared(task.getSpec())) {
- if (data instanceof MountData.HostPath host && host.isRemembered()) {
- found.add(of(task, mode, new NamedMount(host.path(), false, host.mount())));
+            if (data instanceof MountData.HostPath host && host.isRemembered()) {
+                found.add(of(task, mode, new NamedMount(host.path(), false, host.mount())));
             }
         }
         return found;

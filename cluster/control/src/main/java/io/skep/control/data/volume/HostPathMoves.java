@@ -43,7 +43,8 @@ public final class HostPathMoves {
                 ? List.of()
                 : state.volumes().values().stream()
                         .filter(other -> other.getNodeId().equals(volume.getNodeId())
-                                && (DataRecords.covers(volume, other.getHostPath()) || DataRecords.covers(other, volume.getHostPath())))
+                                && (DataRecords.covers(volume, other.getHostPath())
+                                        || DataRecords.covers(other, volume.getHostPath())))
                         .toList();
     }
 

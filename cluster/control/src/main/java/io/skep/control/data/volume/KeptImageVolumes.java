@@ -172,7 +172,10 @@ public final class KeptImageVolumes {
     }
 
     private static Stream<String> mounted(TaskSpec task, Annotations service) {
-        return MountData.declared(task).stream().filter(data -> data.isKeepable() && data.mount().getVolumeOptions().getLabelsMap().equals(marker(stack(service)))).map(data -> MountLabels.normalized(data.target()));
+        return MountData.declared(task).stream()
+                .filter(data -> data.isKeepable()
+                        && data.mount().getVolumeOptions().getLabelsMap().equals(marker(stack(service))))
+                .map(data -> MountLabels.normalized(data.target()));
     }
 
     private static Stream<String> listed(TaskSpec task, Annotations service) {
@@ -195,7 +198,9 @@ public final class KeptImageVolumes {
     /** A global service's anonymous volumes have no record, so only the label gives them their names again. */
     private static void keepOnEachNode(ServiceSpec.Builder spec) {
         if (spec.hasGlobal()
-                && MountData.declared(spec.getTask()).stream().anyMatch(data -> data.isKeepable() && NamedMount.label(data.mount()).isEmpty())) {
+                && MountData.declared(spec.getTask()).stream()
+                        .anyMatch(data -> data.isKeepable()
+                                && NamedMount.label(data.mount()).isEmpty())) {
             addKeepLabel(spec);
         }
     }

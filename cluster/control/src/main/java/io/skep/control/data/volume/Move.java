@@ -94,9 +94,7 @@ public final class Move {
                 && (switchover || volumes.stream().noneMatch(this::hasOwnWritesOnTarget))) {
             next.setSwitchover(switchover)
                     .setRetention(ProtoTimes.toProto(
-                            volumes.stream().allMatch(Replicas::isReplicated)
-                                    ? Duration.ZERO
-                                    : RETENTION_DEFAULT));
+                            volumes.stream().allMatch(Replicas::isReplicated) ? Duration.ZERO : RETENTION_DEFAULT));
         }
         return next.build();
     }

@@ -169,7 +169,7 @@ public final class PeriodicCopies {
     }
 
     /** Returns why no task may start on a volume while its standby takes over, or null. */
-    public static @Nullable VolumeObstacle obstacle(ClusterState state, VolumeRecord volume) {
+    static @Nullable VolumeObstacle obstacle(ClusterState state, VolumeRecord volume) {
         String error = set(volume).getError();
         return !set(volume).hasTakeover()
                 ? null

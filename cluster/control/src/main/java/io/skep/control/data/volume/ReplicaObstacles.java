@@ -24,7 +24,7 @@ public final class ReplicaObstacles {
     private ReplicaObstacles() {}
 
     /** Returns why no task may start on a replicated volume, or null. */
-    public static @Nullable VolumeObstacle obstacle(ClusterState state, VolumeRecord volume) {
+    static @Nullable VolumeObstacle obstacle(ClusterState state, VolumeRecord volume) {
         ReplicaPair pair = Replicas.pair(volume);
         String subject = "volume " + volume.getName();
         String owner = VolumeRecords.ownerName(state, volume);

@@ -77,8 +77,7 @@ public final class StaleCopyReaper implements Loop {
             if (volume != null
                     && !VolumeRecords.isMoving(volume)
                     && !PeriodicCopies.set(volume).hasTakeover()
-                    && (SetAsideRecords.hasExpired(volume)
-                            || Nodes.isReady(transaction.state(), volume.getNodeId()))) {
+                    && (SetAsideRecords.hasExpired(volume) || Nodes.isReady(transaction.state(), volume.getNodeId()))) {
                 expire(transaction, now, volume);
             }
         }
@@ -88,9 +87,7 @@ public final class StaleCopyReaper implements Loop {
         VolumeRecord.Builder next = releasedIfExpired(transaction.state(), now, volume).toBuilder();
         for (StaleCopy.Builder copy : next.getStaleCopiesBuilderList()) {
             Instant expiry = ProtoTimes.instant(copy.getExpiresAt());
-            if (isDue(now, expiry)
-                    && copy.hasExpiresAt()
-                    && Nodes.isReady(transaction.state(), copy.getNodeId())) {
+            if (isDue(now, expiry) && copy.hasExpiresAt() && Nodes.isReady(transaction.state(), copy.getNodeId())) {
                 copy.setDeleting(true);
             }
         }

@@ -120,7 +120,8 @@ public final class VolumeAdoption {
      *
      * @param usesOwnersCopy matches the tasks on the owner that use the adopted data
      */
-    public static void claim(Transaction transaction, VolumeRecord volume, List<Task> tasks, Predicate<Task> usesOwnersCopy) {
+    public static void claim(
+            Transaction transaction, VolumeRecord volume, List<Task> tasks, Predicate<Task> usesOwnersCopy) {
         for (Task known : tasks) {
             Task task = transaction.state().tasks().get(known.getId());
             if (task == null || TaskStates.isTerminal(task)) {

@@ -40,8 +40,7 @@ public record HostedRepository(List<String> addresses, String rootCertificate) {
             return null;
         }
         List<String> addresses = state.nodes().values().stream()
-                .filter(node ->
-                        NodeCapabilities.runsProxy(node) && Nodes.isReady(node))
+                .filter(node -> NodeCapabilities.runsProxy(node) && Nodes.isReady(node))
                 .sorted(Comparator.comparing((Node node) -> !node.getId().equals(leaderId))
                         .thenComparing(Node::getId))
                 // A loopback client is on the LAN, even if the node's address is public.

@@ -91,7 +91,9 @@ final class DataExposure {
     }
 
     private static List<String> sources(Service service) {
-        return MountData.declared(service).stream().filter(data -> !data.name().isEmpty() && !(data instanceof MountData.SystemFile)).map(MountData::name)
+        return MountData.declared(service).stream()
+                .filter(data -> !data.name().isEmpty() && !(data instanceof MountData.SystemFile))
+                .map(MountData::name)
                 .toList();
     }
 

@@ -32,7 +32,8 @@ final class DatabaseServices {
 
     static boolean isDatabase(ClusterState state, Service service) {
         return hasProductName(service.getSpec().getTask().getContainer().getImage())
-                || MountData.declared(service).stream().anyMatch(data -> DATA_DIRECTORY.matcher(data.target()).matches())
+                || MountData.declared(service).stream()
+                        .anyMatch(data -> DATA_DIRECTORY.matcher(data.target()).matches())
                 || state.tasksOfService(service.getId()).stream()
                         .flatMap(task -> Stream.ofNullable(TaskSockets.of(task)))
                         .flatMap(sockets -> sockets.reachable().stream())

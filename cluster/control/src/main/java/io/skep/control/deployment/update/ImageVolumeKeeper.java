@@ -41,7 +41,9 @@ final class ImageVolumeKeeper {
                 && target.startsWith("/")
                 && !target.contains(",")
                 && !target.contains("{{")
-                && MountData.declared(spec.getTask()).stream().filter(data -> data.isAt(target)).allMatch(MountData::isKeepable);
+                && MountData.declared(spec.getTask()).stream()
+                        .filter(data -> data.isAt(target))
+                        .allMatch(MountData::isKeepable);
     }
 
     /**

@@ -110,8 +110,8 @@ public final class StackUpdateCommands {
                 .addAllServices(request.getRemoveServicesList());
         for (ServiceSpec spec : request.getServicesList()) {
             if (!StackUpdates.stackOf(spec.getAnnotations()).equals(update.getStack())) {
-                throw invalid("service " + spec.getAnnotations().getName() + " needs the label "
-                        + StackLabels.NAMESPACE + "=" + update.getStack());
+                throw invalid("service " + spec.getAnnotations().getName() + " needs the label " + StackLabels.NAMESPACE
+                        + "=" + update.getStack());
             }
             update.addServices(spec.getAnnotations().getName());
         }

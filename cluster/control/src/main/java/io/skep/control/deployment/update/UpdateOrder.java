@@ -159,7 +159,7 @@ final class UpdateOrder {
         Collections.addAll(resources, label(spec, SkepLabel.ADDRESSES).split(",", -1));
         Collections.addAll(resources, label(spec, SkepLabel.PROXY_HOST).split("[,\\s]+", -1));
         for (MountData data : MountData.declared(spec.getTask())) {
- resources.add(data.mount().getReadonly() ? "" : data.name());
+            resources.add(data.mount().getReadonly() ? "" : data.name());
         }
         resources.removeIf(String::isEmpty);
         return Set.copyOf(resources);

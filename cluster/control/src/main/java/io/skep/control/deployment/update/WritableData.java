@@ -117,7 +117,7 @@ final class WritableData {
                                 .isDisposable(service.getSpec().getAnnotations()))
                 .forEach(each -> addNamed(service, each));
         for (MountData data : MountData.declared(service)) {
- Mount mount = data.mount();
+            Mount mount = data.mount();
             boolean hasName = named.stream().anyMatch(each -> each.mount().equals(mount));
             String problem = switch (data) {
                 case MountData.InMemory _, MountData.SystemFile _ -> null;
@@ -280,9 +280,7 @@ final class WritableData {
         return service.getSpec().hasGlobal()
                 && MountData.of(mount).isKeepable()
                 && MountLabels.keepsVolumes(service.getSpec().getAnnotations().getLabelsMap())
-                && mount.getVolumeOptions()
-                        .getLabelsMap()
-                        .equals(Map.of(StackLabels.NAMESPACE, update.getStack()));
+                && mount.getVolumeOptions().getLabelsMap().equals(Map.of(StackLabels.NAMESPACE, update.getStack()));
     }
 
     private static boolean needsNoCopy(Service service, String target) {

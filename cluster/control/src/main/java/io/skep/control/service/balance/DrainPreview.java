@@ -27,6 +27,5 @@ public record DrainPreview(List<TaskOutcome> tasks, List<DataOutcome> data, List
     public record TaskOutcome(Task task, Action action, String targetId, String reason) {}
 
     /** The outcome for a volume or bind mount. The target is empty if the data stays or is not on any node. */
-    public record DataOutcome(
-            MountStorage data, boolean moves, String targetId, String reason, Set<String> services) {}
+    public record DataOutcome(MountStorage data, boolean moves, String targetId, String reason, Set<String> services) {}
 }

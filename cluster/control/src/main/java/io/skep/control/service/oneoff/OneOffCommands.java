@@ -233,9 +233,10 @@ public final class OneOffCommands {
      */
     private static String nodeId(ClusterState state, Service deployed, Task task, @Nullable Task replica) {
         VolumePlacement volumes = VolumePlacement.of(state, task);
-        List<String> sources = MountData.declared(deployed).stream().map(MountData::name)
-                .toList();
-        long mounts = MountData.declared(task.getSpec()).stream().filter(data -> !(data instanceof MountData.InMemory) && sources.contains(data.name()))
+        List<String> sources =
+                MountData.declared(deployed).stream().map(MountData::name).toList();
+        long mounts = MountData.declared(task.getSpec()).stream()
+                .filter(data -> !(data instanceof MountData.InMemory) && sources.contains(data.name()))
                 .count();
         return replica != null
                         && volumes.ownerId().isEmpty()

@@ -27,9 +27,7 @@ final class StandbyPlacement {
         }
         return state.tasksOfService(task.getServiceId()).stream().anyMatch(other -> {
             Node node = TaskStates.isDesired(other) ? null : state.nodes().get(other.getNodeId());
-            return node != null
-                    && Nodes.isDown(node)
-                    && StandbyDuties.duty(node, task.getServiceId()) != null;
+            return node != null && Nodes.isDown(node) && StandbyDuties.duty(node, task.getServiceId()) != null;
         });
     }
 

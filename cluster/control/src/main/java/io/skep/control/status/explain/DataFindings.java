@@ -91,7 +91,7 @@ public final class DataFindings {
         for (Service service : state.services().values()) {
             DataMount.of(service, 1).forEach(mount -> sources.add(mount.source()));
             for (MountData data : MountData.declared(service)) {
- if (data instanceof MountData.HostPath host) {
+                if (data instanceof MountData.HostPath host) {
                     sources.add(host.path());
                 }
             }

@@ -102,9 +102,7 @@ final class ProbeFindings {
         List<Finding> findings = new ArrayList<>();
         byNode.forEach((id, failures) -> {
             Node node = visible.nodes().get(id);
-            if (node != null
-                    && Nodes.isReady(node)
-                    && !reportsProxyDown(node, settings)) {
+            if (node != null && Nodes.isReady(node) && !reportsProxyDown(node, settings)) {
                 findings.add(listener(state, node, failures));
             }
         });

@@ -584,7 +584,9 @@ final class TaskExplainer {
 
     /** Returns a hint about local volumes that remain on the previous task's node. */
     private Hint[] localVolumeHints(Task task, Task before) {
-        List<String> volumes = MountData.declared(task.getSpec()).stream().filter(data -> data instanceof MountData.Named && !data.isEphemeral()).map(MountData::name)
+        List<String> volumes = MountData.declared(task.getSpec()).stream()
+                .filter(data -> data instanceof MountData.Named && !data.isEphemeral())
+                .map(MountData::name)
                 .toList();
         Node home = state.nodes().get(before.getNodeId());
         if (volumes.isEmpty()

@@ -73,7 +73,8 @@ final class VolumeExplainer {
             Node owner = state.nodes().get(volume.getNodeId());
             String name = owner == null ? volume.getNodeName() : DisplayFormat.name(owner);
             visible.nodes().values().stream()
-                    .filter(node -> Nodes.isReady(node) && DisplayFormat.name(node).equals(name))
+                    .filter(node ->
+                            Nodes.isReady(node) && DisplayFormat.name(node).equals(name))
                     .forEach(node -> hints.add(new Hint(
                             "a node named " + name + " has joined again; if it is the same host, use its copy",
                             "skep volume adopt " + volume.getName() + " --node " + node.getId())));

@@ -278,8 +278,8 @@ final class InterruptedOperationsTest {
     private void reach(Phase phase) {
         for (int step = 0; step < 300 && update().getPhase() != phase; step++) {
             VolumeOperation operation = UpdateOperations.of(cluster.state(), update()).stream()
-                    .filter(each -> Nodes.isReady(cluster.state(), each.getNodeId())
-                            && update().getPhase() != Phase.STOPPING)
+                    .filter(each ->
+                            Nodes.isReady(cluster.state(), each.getNodeId()) && update().getPhase() != Phase.STOPPING)
                     .findFirst()
                     .orElse(null);
             if (operation != null) {

@@ -147,10 +147,7 @@ class FollowTransitionsTest {
     @Test
     void aCommitWithTheSameFilesKeepsARollbackAsDrift() {
         Service.Builder web = Service.newBuilder().setId("web");
-        web.getSpecBuilder()
-                .getAnnotationsBuilder()
-                .setName("shop_web")
-                .putLabels(StackLabels.NAMESPACE, "shop");
+        web.getSpecBuilder().getAnnotationsBuilder().setName("shop_web").putLabels(StackLabels.NAMESPACE, "shop");
         ContainerSpec.Builder container = web.getSpecBuilder().getTaskBuilder().getContainerBuilder();
         container.setImage("web:2");
         put(Kind.SERVICE, web.build());

@@ -868,8 +868,8 @@ final class StackHistoryTest {
         run(Command.newBuilder()
                 .setCreateSecret(CreateSecretRequest.newBuilder()
                         .setSpec(SecretSpec.newBuilder()
-                                .setAnnotations(ControlFixtures.name("shop_key")
-                                        .putLabels(StackLabels.NAMESPACE, "shop"))
+                                .setAnnotations(
+                                        ControlFixtures.name("shop_key").putLabels(StackLabels.NAMESPACE, "shop"))
                                 .setData(ByteString.copyFromUtf8("key")))));
     }
 

@@ -51,7 +51,7 @@ public final class LeasedWriters {
     }
 
     /** Returns the containers of the tasks that write to some data. */
-    public List<Container> of(VolumeClaim claim) {
+    List<Container> of(VolumeClaim claim) {
         return containers.get().all().stream()
                 .filter(container -> VolumeUsers.isRunning(container.record())
                         && VolumeUsers.isTask(container.record())

@@ -62,7 +62,8 @@ public final class EngineReplicas {
     /** The containers have stopped. */
     private volatile boolean shuttingDown;
 
-    public EngineReplicas(Path volumesDirectory, Path execRoot, Supplier<Volumes> volumes, Supplier<Containers> containers) {
+    public EngineReplicas(
+            Path volumesDirectory, Path execRoot, Supplier<Volumes> volumes, Supplier<Containers> containers) {
         this.host = new DrbdHost(volumesDirectory.resolve(ReplicaData.DIRECTORY), execRoot.resolve("drbd"));
         this.volumes = volumes;
         this.probe = new ReplicationProbe(host, volumesDirectory);

@@ -21,7 +21,7 @@ public final class DataWriters {
         this.containers = containers;
     }
 
-    public List<Container> all(VolumeClaim claim) throws IOException {
+    List<Container> all(VolumeClaim claim) throws IOException {
         Predicate<MountPoint> ofData = claim.getHostPath().isEmpty()
                 ? mount -> mount.getType().equals("volume") && mount.getName().equals(claim.getName())
                 : BoundPath.of(claim.getHostPath())::contains;

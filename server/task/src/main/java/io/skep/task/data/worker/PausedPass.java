@@ -28,7 +28,8 @@ public final class PausedPass {
         this.pauses = pauses;
     }
 
-    public void run(List<VolumeClaim> claims, List<TreeMirror> mirrors, Consumer<TreeSize> progress) throws IOException {
+    public void run(List<VolumeClaim> claims, List<TreeMirror> mirrors, Consumer<TreeSize> progress)
+            throws IOException {
         try (var _ = pause(claims, Duration.ZERO)) {
             VolumePasses.inTurn(mirrors.stream()
                             .<VolumePasses.Copier>map(mirror -> mirror::copyChanges)

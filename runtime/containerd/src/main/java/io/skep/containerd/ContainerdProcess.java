@@ -3,6 +3,8 @@ package io.skep.containerd;
 import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +35,7 @@ public final class ContainerdProcess implements AutoCloseable {
     private static final Duration RESTART_DELAY_MAX = Duration.ofSeconds(10);
     private static final Duration HEALTHY_AFTER = Duration.ofSeconds(30);
     private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration LISTEN_POLL = Duration.ofMillis(5);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration PROGRAM_RETRY = Duration.ofSeconds(15);
     private static final String PROGRAM_FILE = "containerd.program";
@@ -103,19 +106,32 @@ public final class ContainerdProcess implements AutoCloseable {
         return directory.resolve("containerd.log");
     }
 
-    /** Waits for containerd's socket to appear; returns normally on timeout, or if containerd exits. */
+    /** Waits until containerd accepts connections; returns normally on timeout, or if containerd exits. */
     public void awaitSocket() throws IOException, InterruptedException {
         try (WatchService watch = directory.getFileSystem().newWatchService()) {
             directory.register(watch, StandardWatchEventKinds.ENTRY_CREATE);
             long end = System.nanoTime() + SOCKET_TIMEOUT.toNanos();
             ProcessHandle now = running;
-            while (now != null && now.isAlive() && !Files.exists(socket) && System.nanoTime() - end < 0) {
-                WatchKey key = watch.poll(RESTART_DELAY_MIN.toMillis(), TimeUnit.MILLISECONDS);
+            while (now != null && now.isAlive() && System.nanoTime() - end < 0) {
+                boolean exists = Files.exists(socket);
+                if (exists && isListening()) {
+                    return;
+                }
+                // The file appears before containerd listens, which causes no event.
+                WatchKey key = watch.poll((exists ? LISTEN_POLL : RESTART_DELAY_MIN).toMillis(), TimeUnit.MILLISECONDS);
                 if (key != null) {
                     key.pollEvents();
                     key.reset();
                 }
             }
+        }
+    }
+
+    private boolean isListening() {
+        try (SocketChannel _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+            return true;
+        } catch (IOException _) {
+            return false;
         }
     }
 

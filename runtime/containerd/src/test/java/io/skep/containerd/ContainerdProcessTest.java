@@ -45,6 +45,15 @@ final class ContainerdProcessTest {
     }
 
     @Test
+    void theFirstCallWaitsUntilTheNewProgramListens() throws IOException {
+        // A socket refuses connections between bind and listen.
+        installScript("exec strace -D -f -o /dev/null -e trace=listen -e inject=listen:delay_enter=200000 "
+                + SearchPath.find("containerd").orElseThrow() + " \"$@\"");
+
+        assertThat(fixture.containerd.responds(TIMEOUT)).isTrue();
+    }
+
+    @Test
     void theProcessStaysWhileTheProgramIsMissingOrBroken() throws IOException {
         long old = pid();
 

@@ -6,7 +6,7 @@ import io.skep.apitypes.stack.StoredSource;
 import io.skep.cli.command.CommandContext;
 import io.skep.common.text.ControlCharacters;
 import io.skep.compose.deploy.StackApi;
-import io.skep.dashboard.stack.StackExporter;
+import io.skep.compose.export.StackExporter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

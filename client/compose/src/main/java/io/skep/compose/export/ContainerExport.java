@@ -1,35 +1,36 @@
 package io.skep.compose.export;
 
 import io.skep.common.json.JsonView;
-import io.skep.common.label.SkepLabel;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Writes the process of a service, and the environment in its container. */
+/**
+ * Writes the process of a service, and the settings of its container. They are the same for a stack and for one host.
+ */
 final class ContainerExport {
     private ContainerExport() {}
 
-    static void add(ExportedService service, ExportedKeys out) {
-        JsonView container = service.container();
+    static void addProcess(JsonView container, Object environment, ComposeMapping out) {
         List<String> entrypoint = container.strings("Command");
-        if (!entrypoint.isEmpty()) {
-            out.always("entrypoint", entrypoint.equals(List.of("")) ? List.of() : entrypoint);
-        }
+        out.putIf(!entrypoint.isEmpty(), "entrypoint", entrypoint.equals(List.of("")) ? List.of() : entrypoint)
+                .put("command", container.strings("Args"))
+                .put("environment", environment);
+    }
+
+    /** @param templates expands a template, where the file will run without Skep */
+    static void addSettings(JsonView task, UnaryOperator<String> templates, ComposeMapping out) {
+        JsonView container = task.at("ContainerSpec");
         JsonView check = container.at("Healthcheck");
-        JsonView log = service.task().at("LogDriver");
-        out.put("command", container.strings("Args"))
-                .put("container_name", service.label(SkepLabel.CONTAINER_NAME))
-                .put("hostname", service.expand(container.text("Hostname")))
-                .put(
-                        "environment",
-                        container.strings("Env").stream().map(service::expand).toList())
-                .put("labels", ExportedService.ownLabels(container))
-                .put("working_dir", container.text("Dir"))
+        out.put("hostname", templates.apply(container.text("Hostname")))
                 .put("user", container.text("User"))
-                .put("init", container.flag("Init"))
+                .put("working_dir", container.text("Dir"))
+                .putPresent("init", container.at("Init"))
                 .put("tty", container.flag("TTY"))
                 .put("stdin_open", container.flag("OpenStdin"))
                 .put("read_only", container.flag("ReadOnly"))
+                .put("stop_signal", container.text("StopSignal"))
+                .putPresentDuration("stop_grace_period", container.at("StopGracePeriod"))
                 .put(
                         "extra_hosts",
                         container.strings("Hosts").stream()
@@ -40,18 +41,21 @@ final class ContainerExport {
                 .put("dns_opt", container.strings("DNSConfig", "Options"))
                 .put(
                         "healthcheck",
-                        new ExportedKeys()
+                        new ComposeMapping()
                                 .put("test", check.strings("Test"))
-                                .duration("interval", check.at("Interval"))
-                                .duration("timeout", check.at("Timeout"))
-                                .duration("start_period", check.at("StartPeriod"))
-                                .duration("start_interval", check.at("StartInterval"))
+                                .putDuration("interval", check.number("Interval"))
+                                .putDuration("timeout", check.number("Timeout"))
+                                .putDuration("start_period", check.number("StartPeriod"))
+                                .putDuration("start_interval", check.number("StartInterval"))
                                 .put("retries", check.number("Retries")))
                 .put(
                         "logging",
-                        new ExportedKeys().put("driver", log.text("Name")).put("options", log.texts("Options")));
+                        new ComposeMapping()
+                                .put("driver", task.text("LogDriver", "Name"))
+                                .put("options", task.texts("LogDriver", "Options")));
     }
 
+    /** @param line as in {@code /etc/hosts}: an address and its names */
     private static Stream<String> hosts(String line) {
         String[] words = line.strip().split("\\s+", -1);
         return Stream.of(words).skip(1).map(name -> name + ":" + words[0]);

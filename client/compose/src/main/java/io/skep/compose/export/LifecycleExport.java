@@ -2,7 +2,6 @@ package io.skep.compose.export;
 
 import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
-import io.skep.common.text.GoDuration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -10,14 +9,9 @@ import java.util.stream.Stream;
 final class LifecycleExport {
     private LifecycleExport() {}
 
-    static void add(ExportedService service, boolean completed, ExportedKeys out) {
-        JsonView container = service.container();
-        out.put("restart", restart(service, completed))
-                .put("depends_on", dependencies(service))
-                .put("stop_signal", container.text("StopSignal"));
-        if (container.has("StopGracePeriod")) {
-            out.put("stop_grace_period", GoDuration.format(container.number("StopGracePeriod")));
-        }
+    static void add(ExportedService service, boolean completed, ComposeMapping out) {
+
+        out.put("restart", restart(service, completed)).put("depends_on", dependencies(service));
         if (!service.label(SkepLabel.SCHEDULE).isEmpty()) {
             out.put("profiles", List.of(StackComposeFile.JOBS_PROFILE));
             service.warn("has no schedule under Compose; start it with: docker compose run --rm " + service.key());
@@ -51,8 +45,8 @@ final class LifecycleExport {
         };
     }
 
-    private static ExportedKeys dependencies(ExportedService service) {
-        ExportedKeys dependencies = new ExportedKeys();
+    private static ComposeMapping dependencies(ExportedService service) {
+        ComposeMapping dependencies = new ComposeMapping();
         for (String entry : service.entries(SkepLabel.DEPENDS_ON)) {
             String[] parts = entry.replace("?", "").split(":", 2);
             String key = service.keys().get(parts[0]);
@@ -60,7 +54,8 @@ final class LifecycleExport {
                 service.warn("no longer waits for " + parts[0] + ", which is not in its project");
                 continue;
             }
-            ExportedKeys edge = new ExportedKeys().put("condition", parts.length > 1 ? parts[1] : "service_started");
+            ComposeMapping edge =
+                    new ComposeMapping().put("condition", parts.length > 1 ? parts[1] : "service_started");
             dependencies.put(key, entry.endsWith("?") ? edge.always("required", false) : edge);
         }
         return dependencies;

@@ -21,7 +21,7 @@ final class MountExport {
         return declared;
     }
 
-    void add(ExportedService service, List<JsonView> mounts, ExportedKeys out) {
+    void add(ExportedService service, List<JsonView> mounts, ComposeMapping out) {
         List<Object> volumes = new ArrayList<>();
         List<String> tmpfs = new ArrayList<>();
         for (JsonView mount : mounts) {
@@ -34,23 +34,25 @@ final class MountExport {
         out.put("volumes", volumes).put("tmpfs", tmpfs);
     }
 
-    private ExportedKeys mount(ExportedService service, JsonView mount) {
+    private ComposeMapping mount(ExportedService service, JsonView mount) {
         String type = mount.text("Type").isEmpty() ? "bind" : mount.text("Type");
         String source = service.expand(mount.text("Source"));
         JsonView volume = mount.at("VolumeOptions");
         JsonView bind = mount.at("BindOptions");
         boolean named = type.equals("volume") && !source.isEmpty();
-        return new ExportedKeys()
+        return new ComposeMapping()
                 .put("type", type)
                 .put("source", named ? keys.computeIfAbsent(source, _ -> declare(source, volume)) : source)
                 .put("target", service.expand(mount.text("Target")))
                 .put("read_only", mount.flag("ReadOnly"))
                 .put(
                         "volume",
-                        new ExportedKeys().put("nocopy", volume.flag("NoCopy")).put("subpath", volume.text("Subpath")))
+                        new ComposeMapping()
+                                .put("nocopy", volume.flag("NoCopy"))
+                                .put("subpath", volume.text("Subpath")))
                 .put(
                         "bind",
-                        new ExportedKeys()
+                        new ComposeMapping()
                                 .put("propagation", bind.text("Propagation"))
                                 .put("create_host_path", bind.flag("CreateMountpoint"))
                                 .put("recursive", bind.flag("NonRecursive") ? "disabled" : "")
@@ -61,7 +63,7 @@ final class MountExport {
     /** A volume with its data on the host is external, so that Compose never starts on an empty one in its place. */
     private String declare(String name, JsonView options) {
         JsonView driver = options.at("DriverConfig");
-        ExportedKeys out = new ExportedKeys().put("name", name);
+        ComposeMapping out = new ComposeMapping().put("name", name);
         if (driver.text("Name").matches("|local") && driver.texts("Options").isEmpty()) {
             out.put("external", true);
         } else {

@@ -30,7 +30,7 @@ final class NetworkExport {
         return declared;
     }
 
-    void add(ExportedService service, ExportedKeys out) {
+    void add(ExportedService service, ComposeMapping out) {
         out.put("ports", ports(service));
         String mode = service.label(SkepLabel.NETWORK_MODE);
         if (!mode.isEmpty()) {
@@ -89,7 +89,7 @@ final class NetworkExport {
         aliases.add(service.service().text("Spec", "Name"));
         aliases.remove(service.key());
         aliases.remove(service.label(SkepLabel.CONTAINER_NAME));
-        ExportedKeys out = new ExportedKeys()
+        ComposeMapping out = new ComposeMapping()
                 .put("aliases", List.copyOf(aliases))
                 .put("driver_opts", attachment.texts("DriverOpts"));
         for (String entry : service.entries(SkepLabel.ADDRESSES)) {
@@ -103,7 +103,7 @@ final class NetworkExport {
 
     private String declare(JsonView network) {
         String key = StackComposeFile.freeKey(stack, network.text("Name"), declared);
-        ExportedKeys out = new ExportedKeys().put("name", network.text("Name"));
+        ComposeMapping out = new ComposeMapping().put("name", network.text("Name"));
         declared.put(key, out.toMap());
         if (!network.text("Labels", StackLabels.NAMESPACE).equals(stack)) {
             out.put("external", true);
@@ -120,7 +120,7 @@ final class NetworkExport {
         if (!overlay || network.has("Labels", SkepLabel.RESERVED.key())) {
             out.put(
                     "ipam",
-                    new ExportedKeys()
+                    new ComposeMapping()
                             .put(
                                     "config",
                                     network.list("IPAM", "Config").stream()
@@ -131,7 +131,7 @@ final class NetworkExport {
     }
 
     private static Map<String, Object> pool(JsonView pool) {
-        return new ExportedKeys()
+        return new ComposeMapping()
                 .put("subnet", pool.text("Subnet"))
                 .put("ip_range", pool.text("IPRange"))
                 .put("gateway", pool.text("Gateway"))

@@ -1,6 +1,7 @@
 package io.skep.compose.export;
 
 import io.skep.common.json.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.yaml.YamlWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,16 +47,24 @@ public record StackComposeFile(Map<String, Object> document, List<String> warnin
         Map<String, Object> exported = new LinkedHashMap<>();
         sorted.forEach((key, service) -> {
             ExportedService source = new ExportedService(key, service, keys, target.hostname(), warnings::add);
-            ExportedKeys out = new ExportedKeys().put("image", target.image(service));
-            ContainerExport.add(source, out);
-            HostOptionExport.add(source, out);
+            ComposeMapping out = new ComposeMapping().put("image", target.image(service));
+            ContainerExport.addProcess(
+                    source.container(),
+                    source.container().strings("Env").stream()
+                            .map(source::expand)
+                            .toList(),
+                    out);
+            ContainerExport.addSettings(source.task(), source::expand, out);
+            out.put("container_name", source.label(SkepLabel.CONTAINER_NAME))
+                    .put("labels", ExportedService.ownLabels(source.container()));
+            HostOptionExport.addForHost(source, out);
             LifecycleExport.add(source, target.hasCompleted(service), out);
             networking.add(source, out);
             mounts.add(source, target.mounts(service), out);
             source.warnOfClusterFeatures();
             exported.put(key, out.toMap());
         });
-        ExportedKeys document = new ExportedKeys()
+        ComposeMapping document = new ComposeMapping()
                 .put("name", stack)
                 .put("services", exported)
                 .put("networks", networking.declared())
@@ -102,6 +111,7 @@ public record StackComposeFile(Map<String, Object> document, List<String> warnin
     private static @Nullable Object escape(@Nullable Object value) {
         return switch (value) {
             case String text -> text.replace("$", "$$");
+            case ComposeMapping.Variable variable -> "${" + variable.name() + "}";
             case List<?> list -> list.stream().map(StackComposeFile::escape).toList();
             case Map<?, ?> mapping -> escapeValues(mapping);
             case null, default -> value;

@@ -13,6 +13,7 @@ import io.skep.compose.deploy.StackChange;
 import io.skep.compose.deploy.StackDeployer;
 import io.skep.compose.deploy.StackPlan;
 import io.skep.compose.edit.StackEdit;
+import io.skep.compose.export.StackExporter;
 import io.skep.compose.file.ComposeException;
 import io.skep.compose.file.Diagnostic;
 import io.skep.compose.file.Diagnostics;

@@ -1,7 +1,7 @@
 /**
  * Exports, compares and deploys stacks for the dashboard's editor.
  *
- * <p>Start with {@link ComposeHandler} and {@link StackExporter}.
+ * <p>Start with {@link ComposeHandler}.
  */
 @NullMarked
 package io.skep.dashboard.stack;

@@ -1,4 +1,4 @@
-package io.skep.dashboard.stack;
+package io.skep.compose.export;
 
 import io.skep.common.json.JsonView;
 import io.skep.common.text.GoDuration;
@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A mapping of a Compose file under construction. It omits empty values, and escapes text against interpolation. */
+/** A mapping of a Compose file under construction. It omits empty values. */
 final class ComposeMapping {
     private static final List<String> SIZE_UNITS = List.of("", "K", "M", "G");
 
@@ -33,6 +33,10 @@ final class ComposeMapping {
             entries.put(key, plain);
         }
         return this;
+    }
+
+    ComposeMapping always(String key, Object value) {
+        return putIf(true, key, value);
     }
 
     /** Sets a key even to an empty value, if the condition holds. */
@@ -82,9 +86,9 @@ final class ComposeMapping {
     private static @Nullable Object plain(@Nullable Object value) {
         return switch (value) {
             case ComposeMapping mapping -> mapping.entries;
-            case Variable variable -> "${" + variable.name() + "}";
+
             case JsonView view -> plain(view.value());
-            case String text -> text.replace("$", "$$");
+
             case List<?> list -> list.stream().map(ComposeMapping::plain).toList();
             case Map<?, ?> map -> {
                 Map<Object, @Nullable Object> copy = new LinkedHashMap<>();

@@ -1,4 +1,4 @@
-package io.skep.dashboard.stack;
+package io.skep.compose.export;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,7 +6,6 @@ import io.skep.apitypes.stack.StackFiles;
 import io.skep.common.json.JsonView;
 import io.skep.compose.deploy.StackApi;
 import io.skep.compose.file.SourceFiles;
-import io.skep.yaml.YamlWriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +25,7 @@ public final class StackExporter {
     }
 
     /**
-     * Returns a Compose file, and a {@code .env} with the variables that look like credentials.
+     * Returns a Compose file, a {@code .env} with the variables that look like credentials, and seccomp profiles.
      *
      * @param services the stack's, as {@code GET /services} lists them
      * @param networks the response of {@code GET /networks}
@@ -44,11 +43,12 @@ public final class StackExporter {
         files.add(SourceFiles.file(
                 "compose.yaml",
                 StackFiles.Kind.COMPOSE,
-                YamlWriter.write(file.toMap()).getBytes(UTF_8)));
+                new StackComposeFile(file.toMap(), List.of()).yaml().getBytes(UTF_8)));
         if (!declarations.variables().isEmpty()) {
             files.add(SourceFiles.file(
                     ".env", StackFiles.Kind.VARIABLES, SourceFiles.formatVariables(declarations.variables())));
         }
+        files.addAll(declarations.files());
         return new StackFiles(
                 StackFiles.Origin.NONE, files, List.of("compose.yaml"), List.of(), List.of(), List.of(), List.of());
     }

@@ -1,9 +1,12 @@
-package io.skep.dashboard.stack;
+package io.skep.compose.export;
 
+import io.skep.apitypes.stack.StackFiles;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.common.volume.MountLabels;
+import io.skep.compose.file.SourceFiles;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +21,7 @@ final class StackDeclarations {
     private final Map<String, Map<String, ComposeMapping>> sections = new HashMap<>();
     private final Map<List<String>, String> keysBySectionAndName = new HashMap<>();
     private final Map<String, String> variables = new TreeMap<>();
+    private final List<StackFiles.File> files = new ArrayList<>();
 
     StackDeclarations(String stack, List<JsonView> networks) {
         this.stack = stack;
@@ -58,6 +62,16 @@ final class StackDeclarations {
 
     Map<String, String> variables() {
         return variables;
+    }
+
+    /** Adds a file beside the Compose file, and returns its name. */
+    String file(String name, byte[] content) {
+        files.add(SourceFiles.file(name, StackFiles.Kind.OTHER, content));
+        return name;
+    }
+
+    List<StackFiles.File> files() {
+        return files;
     }
 
     String networkName(String target) {

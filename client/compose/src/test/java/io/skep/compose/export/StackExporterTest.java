@@ -1,4 +1,4 @@
-package io.skep.dashboard.stack;
+package io.skep.compose.export;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class StackExporterTest {
+    private static final String PROFILE = "{\"defaultAction\": \"SCMP_ACT_LOG\"}";
     private static final String EVERYTHING = """
             services:
               web:
@@ -52,7 +53,9 @@ class StackExporterTest {
                 dns: [10.0.0.1]
                 cap_add: [NET_ADMIN]
                 cap_drop: [MKNOD]
-                security_opt: [no-new-privileges, "label=type:web_t"]
+                security_opt: [no-new-privileges, "label=type:web_t", seccomp=./seccomp-web.json]
+                memswap_limit: 2G
+                mem_swappiness: 0
                 sysctls: {net.core.somaxconn: 1024}
                 ulimits: {nofile: {soft: 0, hard: 2048}}
                 shm_size: 128M
@@ -94,7 +97,8 @@ class StackExporterTest {
         ComposeInput input = new ComposeInput(
                 "shop",
                 List.of(new ComposeSource("compose.yaml", yaml.getBytes(UTF_8))),
-                new MemoryProjectFiles(Map.of("key.txt", "hunter2".getBytes(UTF_8))),
+                new MemoryProjectFiles(
+                        Map.of("key.txt", "hunter2".getBytes(UTF_8), "seccomp-web.json", PROFILE.getBytes(UTF_8))),
                 List.of(),
                 Map.of(),
                 Set.of(),
@@ -138,6 +142,9 @@ class StackExporterTest {
                 .containsExactlyElementsOf(original.networks().stream()
                         .map(StackModel.Network::spec)
                         .toList());
+        StackFiles.File profile = files("shop", original).files().getLast();
+        assertThat(profile.path()).isEqualTo("seccomp-web.json");
+        assertThat(profile.content().toStringUtf8()).isEqualTo(PROFILE);
         assertThat(exported.data()).hasSize(3).allMatch(StackModel.Data::external);
     }
 

@@ -1,4 +1,4 @@
-package io.skep.dashboard.stack;
+package io.skep.compose.export;
 
 import io.skep.common.container.CredentialMask;
 import io.skep.common.json.JsonView;
@@ -6,13 +6,12 @@ import io.skep.common.label.StackLabels;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Converts a service spec back to a service of a Compose file. */
+/** Converts a service spec back to a service of a stack's Compose file. */
 final class ServiceExporter {
     private static final long DEFAULT_FILE_MODE = 0444;
 
@@ -33,12 +32,9 @@ final class ServiceExporter {
     }
 
     ComposeMapping export() {
-        ComposeMapping service = new ComposeMapping()
-                .put("image", image())
-                .put("entrypoint", container.at("Command"))
-                .put("command", container.at("Args"))
-                .put("environment", environment())
-                .put(
+        ComposeMapping service = new ComposeMapping().put("image", image());
+        ContainerExport.addProcess(container, environment(), service);
+        service.put(
                         "ports",
                         spec.list("EndpointSpec", "Ports").stream()
                                 .map(ServiceExporter::port)
@@ -49,13 +45,12 @@ final class ServiceExporter {
                 .put("secrets", fileReferences("secrets", "Secret"))
                 .put("configs", fileReferences("configs", "Config"));
         addNetworks(service);
-        addProcessOptions(service);
-        return service.put("healthcheck", healthCheck(container.at("Healthcheck")))
-                .put(
-                        "logging",
-                        new ComposeMapping()
-                                .put("driver", task.at("LogDriver", "Name"))
-                                .put("options", task.at("LogDriver", "Options")))
+        ContainerExport.addSettings(task, UnaryOperator.identity(), service);
+        List<String> seccomp = HostOptionExport.seccompProfile(task).stream()
+                .map(profile -> "seccomp=./" + declarations.file("seccomp-" + key() + ".json", profile))
+                .toList();
+        HostOptionExport.add(task, seccomp, service);
+        return service.putUnless("default", "isolation", container.text("Isolation"))
                 .put("labels", StackDeclarations.ownLabels(container))
                 .put("deploy", deploy());
     }
@@ -169,68 +164,6 @@ final class ServiceExporter {
         } else if (!attachments.keySet().equals(Set.of("default"))) {
             service.put("networks", List.copyOf(attachments.keySet()));
         }
-    }
-
-    private void addProcessOptions(ComposeMapping service) {
-        Map<String, ComposeMapping> ulimits = new LinkedHashMap<>();
-        for (JsonView limit : container.list("Ulimits")) {
-            ulimits.put(
-                    limit.text("Name"),
-                    new ComposeMapping().putPresent("soft", limit.at("Soft")).putPresent("hard", limit.at("Hard")));
-        }
-        service.put("hostname", container.at("Hostname"))
-                .put("user", container.at("User"))
-                .put("working_dir", container.at("Dir"))
-                .putPresent("init", container.at("Init"))
-                .put("tty", container.at("TTY"))
-                .put("stdin_open", container.at("OpenStdin"))
-                .put("read_only", container.at("ReadOnly"))
-                .put("stop_signal", container.at("StopSignal"))
-                .putPresentDuration("stop_grace_period", container.at("StopGracePeriod"))
-                .put(
-                        "extra_hosts",
-                        container.list("Hosts").stream()
-                                .flatMap(line -> hostEntries(line.text()))
-                                .toList())
-                .put("dns", container.at("DNSConfig", "Nameservers"))
-                .put("dns_search", container.at("DNSConfig", "Search"))
-                .put("dns_opt", container.at("DNSConfig", "Options"))
-                .put("cap_add", container.at("CapabilityAdd"))
-                .put("cap_drop", container.at("CapabilityDrop"))
-                .put("security_opt", securityOptions(container.at("Privileges")))
-                .put("sysctls", container.at("Sysctls"))
-                .put("ulimits", ulimits)
-                .put("oom_score_adj", container.at("OomScoreAdj"))
-                .putUnless("default", "isolation", container.text("Isolation"));
-    }
-
-    /** @param line as in {@code /etc/hosts}: an address and its names */
-    private static Stream<String> hostEntries(String line) {
-        List<String> words = List.of(line.split("\\s+", -1));
-        return words.stream().skip(1).map(name -> name + ":" + words.getFirst());
-    }
-
-    private static List<String> securityOptions(JsonView privileges) {
-        List<String> options = new ArrayList<>();
-        if (privileges.flag("NoNewPrivileges")) {
-            options.add("no-new-privileges");
-        }
-        privileges.texts("SELinuxContext").forEach((part, value) -> {
-            if (!value.isEmpty()) {
-                options.add("label=" + part.toLowerCase(Locale.ROOT) + ":" + value);
-            }
-        });
-        return options;
-    }
-
-    private static ComposeMapping healthCheck(JsonView check) {
-        return new ComposeMapping()
-                .put("test", check.at("Test"))
-                .putDuration("interval", check.number("Interval"))
-                .putDuration("timeout", check.number("Timeout"))
-                .putDuration("start_period", check.number("StartPeriod"))
-                .putDuration("start_interval", check.number("StartInterval"))
-                .put("retries", check.at("Retries"));
     }
 
     private ComposeMapping deploy() {

@@ -37,6 +37,20 @@ public final class NodeRequests {
 
     private NodeRequests() {}
 
+    /**
+     * Begins a request whose body or response is a stream.
+     *
+     * @throws CommandException if the node cannot be reached
+     */
+    public static NodeCallStream<NodeRequest, NodeAnswer> open(
+            ClusterAccess cluster, Node node, String method, String uri) throws InterruptedException {
+        return new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
+                .setNodeId(node.getId())
+                .setMethod(method)
+                .setUri(uri)
+                .build()));
+    }
+
     /** Calls a route of a node. It has no timeout; interrupt the thread to cancel it. */
     public static <R> R call(ClusterAccess cluster, Node node, RouteCall<?, ?, R> call)
             throws IOException, InterruptedException {
@@ -63,11 +77,7 @@ public final class NodeRequests {
             throws IOException, InterruptedException {
         NodeCallStream<NodeRequest, NodeAnswer> call;
         try {
-            call = new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
-                    .setNodeId(node.getId())
-                    .setMethod(method)
-                    .setUri(uri)
-                    .build()));
+            call = open(cluster, node, method, uri);
         } catch (CommandException e) {
             throw new IOException(e.text(), e);
         }

@@ -23,11 +23,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -72,19 +70,16 @@ final class ClusterLogSearch implements AutoCloseable {
                 .map(node -> new NodeLogStream(node, reason -> warn(node, reason)))
                 .toList();
         opening.forEach(stream -> streams.put(stream.node().getId(), stream));
-        List<Optional<Boolean>> results = ParallelCalls.run(
-                opening.stream()
-                        .<Callable<Boolean>>map(stream -> () -> {
+        ParallelCalls.each(
+                        opening,
+                        stream -> {
                             stream.open(cluster, query);
                             return true;
-                        })
-                        .toList(),
-                OPEN_TIMEOUT);
-        for (int i = 0; i < results.size(); i++) {
-            if (results.get(i).isEmpty()) {
-                opening.get(i).fail("it did not answer");
-            }
-        }
+                        },
+                        OPEN_TIMEOUT)
+                .stream()
+                .filter(outcome -> outcome.value().isEmpty())
+                .forEach(outcome -> outcome.target().fail("it did not answer"));
     }
 
     private List<Node> nodes() {

@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListSet;
 
 /** Finds the first and the last failure of a crash loop in the nodes' archives, which outlast the task history. */
@@ -52,11 +51,7 @@ final class CrashLoopReport {
         Map<TaskRun, Node> runs = failed.isEmpty() ? Map.of() : runs(failed.get());
         List<TaskRun> loop = CrashLoops.latest(runs.keySet());
         List<TaskRun> ends = loop.size() <= 1 ? loop : List.of(loop.getFirst(), loop.getLast());
-        List<Optional<List<String>>> lines = ParallelCalls.run(
-                ends.stream()
-                        .<Callable<List<String>>>map(run -> () -> lastLines(run, Objects.requireNonNull(runs.get(run))))
-                        .toList(),
-                TIMEOUT);
+        var lines = ParallelCalls.each(ends, run -> lastLines(run, Objects.requireNonNull(runs.get(run))), TIMEOUT);
         return new CrashLoopFailures(
                 ends.stream()
                         .map(run -> new CrashLoopFailures.Failure(
@@ -65,7 +60,7 @@ final class CrashLoopReport {
                                 access.nameOf(Objects.requireNonNull(runs.get(run))),
                                 Times.of(run.getFinishedAt()),
                                 run.getFailure(),
-                                lines.get(ends.indexOf(run)).orElse(List.of())))
+                                lines.get(ends.indexOf(run)).value().orElse(List.of())))
                         .toList(),
                 List.copyOf(warnings));
     }
@@ -90,21 +85,20 @@ final class CrashLoopReport {
         List<Node> nodes = cluster.localState().nodes().values().stream()
                 .filter(node -> NodeLogStream.isSupportedBy(node) && access.allows(series, node))
                 .toList();
-        List<Optional<TaskRuns>> answers = ParallelCalls.run(
-                nodes.stream()
-                        .<Callable<TaskRuns>>map(node -> () -> TaskRuns.parseFrom(NodeRequests.send(
-                                cluster, node, "POST", LogCalls.RUNS.at().uri(), series.toByteString())))
-                        .toList(),
+        var answers = ParallelCalls.each(
+                nodes,
+                node -> TaskRuns.parseFrom(NodeRequests.send(
+                        cluster, node, "POST", LogCalls.RUNS.at().uri(), series.toByteString())),
                 TIMEOUT);
         Map<TaskRun, Node> runs = new HashMap<>();
-        for (int i = 0; i < nodes.size(); i++) {
-            if (answers.get(i).isEmpty()) {
-                warnings.add(access.incomplete(nodes.get(i), "it did not answer"));
+        for (var answer : answers) {
+            if (answer.value().isEmpty()) {
+                warnings.add(access.incomplete(answer.target(), "it did not answer"));
             }
             for (TaskRun run :
-                    answers.get(i).orElse(TaskRuns.getDefaultInstance()).getRunsList()) {
+                    answer.value().orElse(TaskRuns.getDefaultInstance()).getRunsList()) {
                 if (run.getSpecVersion() == failed.getSpecVersion().getIndex()) {
-                    runs.put(run, nodes.get(i));
+                    runs.put(run, answer.target());
                 }
             }
         }

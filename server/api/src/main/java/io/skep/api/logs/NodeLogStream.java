@@ -1,5 +1,6 @@
 package io.skep.api.logs;
 
+import io.skep.api.backend.NodeRequests;
 import io.skep.apitypes.log.LogCalls;
 import io.skep.common.Times;
 import io.skep.control.model.CommandException;
@@ -54,12 +55,8 @@ final class NodeLogStream implements StoredLines, AutoCloseable {
             return;
         }
         try {
-            NodeCallStream<NodeRequest, NodeAnswer> opened =
-                    new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
-                            .setNodeId(node.getId())
-                            .setMethod("POST")
-                            .setUri(LogCalls.SEARCH.at().uri())
-                            .build()));
+            NodeCallStream<NodeRequest, NodeAnswer> opened = NodeRequests.open(
+                    cluster, node, "POST", LogCalls.SEARCH.at().uri());
             call = opened;
             opened.write(NodeRequest.newBuilder()
                     .setData(query.toByteString())

@@ -42,13 +42,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -184,7 +182,7 @@ public final class StackImageEndpoints {
                 .forEach(node -> calls.add(() -> Map.of(
                         node.getId(),
                         NodeRequests.call(cluster, node, ImageCalls.FIND.at().withBody(names)))));
-        ParallelCalls.run(calls, FIND_TIMEOUT).forEach(result -> result.ifPresent(found::putAll));
+        ParallelCalls.successes(calls, FIND_TIMEOUT).forEach(found::putAll);
         return found;
     }
 
@@ -194,13 +192,9 @@ public final class StackImageEndpoints {
         List<Node> nodes = query.node().isEmpty()
                 ? readyNodes(state).toList()
                 : List.of(ObjectLookup.find(state, Kind.NODE, query.node()));
-        List<Optional<PrunedImages>> results = ParallelCalls.run(
-                nodes.stream()
-                        .<Callable<PrunedImages>>map(node -> () -> prune(cluster, node, query))
-                        .toList(),
-                PRUNE_TIMEOUT);
-        return IntStream.range(0, nodes.size())
-                .mapToObj(i -> results.get(i).orElse(failure(nodes.get(i), "it did not respond")))
+        return ParallelCalls.each(nodes, node -> prune(cluster, node, query), PRUNE_TIMEOUT).stream()
+                .map(outcome -> outcome.value()
+                        .orElse(failure(outcome.target(), outcome.rejection().orElse("it did not respond"))))
                 .toList();
     }
 

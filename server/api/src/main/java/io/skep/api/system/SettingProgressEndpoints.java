@@ -35,9 +35,6 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -120,14 +117,13 @@ public final class SettingProgressEndpoints {
         long endNanos = System.nanoTime() + waitMax.toNanos();
         Map<String, CertificateWait> certificates =
                 setting == ClusterSetting.PROXY ? awaitCertificates(cluster) : Map.of();
-        List<Optional<Progress>> results = ParallelCalls.run(
-                nodes.stream()
-                        .<Callable<Progress>>map(node -> () -> await(cluster, node.getId(), setting, endNanos))
-                        .toList(),
+        var results = ParallelCalls.each(
+                nodes,
+                node -> await(cluster, node.getId(), setting, endNanos),
                 Duration.ofNanos(Math.max(0, endNanos - System.nanoTime())).plus(LAST_CALL_TIMEOUT));
         return new PendingChange(
-                IntStream.range(0, nodes.size())
-                        .mapToObj(i -> describe(nodes.get(i), results.get(i).orElse(UNREACHABLE)))
+                results.stream()
+                        .map(result -> describe(result.target(), result.value().orElse(UNREACHABLE)))
                         .filter(each -> !each.reason().isEmpty())
                         .toList(),
                 certificates.entrySet().stream()

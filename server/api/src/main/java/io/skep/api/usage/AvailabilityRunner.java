@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -131,11 +130,13 @@ public final class AvailabilityRunner implements LeaderRunner<ClusterAccess> {
     }
 
     static List<Optional<AvailabilityLog>> ask(ClusterAccess cluster, List<Node> managers) throws InterruptedException {
-        return ParallelCalls.run(
-                managers.stream()
-                        .<Callable<AvailabilityLog>>map(node -> () -> AvailabilityLog.parseFrom(
-                                NodeRequests.send(cluster, node, UsageCalls.AVAILABILITY.at(), ByteString.EMPTY)))
-                        .toList(),
-                CALL_TIMEOUT);
+        return ParallelCalls.each(
+                        managers,
+                        node -> AvailabilityLog.parseFrom(
+                                NodeRequests.send(cluster, node, UsageCalls.AVAILABILITY.at(), ByteString.EMPTY)),
+                        CALL_TIMEOUT)
+                .stream()
+                .map(ParallelCalls.Outcome::value)
+                .toList();
     }
 }

@@ -33,10 +33,8 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -125,16 +123,12 @@ public final class UsageHistoryEndpoints {
                 .uri();
 
         UsageTotals totals = new UsageTotals(new UsageGrid(start, step, steps), rights, visible);
-        List<Optional<String>> problems = ParallelCalls.run(
-                nodes.stream()
-                        .<Callable<String>>map(node -> () -> ask(cluster, node, uri, totals))
-                        .toList(),
-                TIMEOUT);
+
         List<String> warnings = new ArrayList<>();
-        for (int i = 0; i < nodes.size(); i++) {
-            String problem = problems.get(i).orElse("is not responding, so its usage is missing");
+        for (var outcome : ParallelCalls.each(nodes, node -> ask(cluster, node, uri, totals), TIMEOUT)) {
+            String problem = outcome.value().orElse("is not responding, so its usage is missing");
             if (!problem.isEmpty()) {
-                Node node = visible.nodes().get(nodes.get(i).getId());
+                Node node = visible.nodes().get(outcome.target().getId());
                 warnings.add((node == null ? "a node" : "node " + DisplayFormat.name(node)) + " " + problem);
             }
         }

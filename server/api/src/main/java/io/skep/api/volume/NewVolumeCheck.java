@@ -25,9 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 
 /**
  * Finds the named volumes that a deployment would create empty. It asks nodes only about those that no service mounts
@@ -71,15 +69,11 @@ public final class NewVolumeCheck {
         List<String> missing = empty.stream()
                 .filter(name -> nodes.stream().allMatch(node -> node.lacks(name)))
                 .toList();
-        List<Optional<Map<String, String>>> responses = ParallelCalls.run(
-                nodes.stream()
-                        .<Callable<Map<String, String>>>map(node -> () -> inDocker(cluster, node.node(), empty))
-                        .toList(),
-                TIMEOUT);
+
         List<Rejection> rejections = new ArrayList<>();
-        for (int i = 0; i < nodes.size(); i++) {
-            Inventory node = nodes.get(i);
-            responses.get(i).orElse(Map.of()).forEach((name, directory) -> {
+        for (var response : ParallelCalls.each(nodes, each -> inDocker(cluster, each.node(), empty), TIMEOUT)) {
+            Inventory node = response.target();
+            response.value().orElse(Map.of()).forEach((name, directory) -> {
                 String service = users.get(name);
                 // An empty volume on another node was created or adopted there on purpose.
                 if (service != null && (missing.contains(name) || !node.lacks(name))) {

@@ -34,7 +34,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -112,9 +111,7 @@ final class NodeContents {
             }
         });
         Map<PlaceOnNode, DataContent> answers = new HashMap<>();
-        for (Optional<Map<PlaceOnNode, DataContent>> answer : ParallelCalls.run(calls, timeout)) {
-            answer.ifPresent(answers::putAll);
-        }
+        ParallelCalls.successes(calls, timeout).forEach(answers::putAll);
         return answers;
     }
 

@@ -82,8 +82,8 @@ final class NodePaths {
 
     private static List<VolumeSurvey.Path> answers(List<Callable<List<VolumeSurvey.Path>>> calls)
             throws InterruptedException {
-        return ParallelCalls.run(calls, TIMEOUT).stream()
-                .flatMap(found -> found.orElse(List.of()).stream())
+        return ParallelCalls.successes(calls, TIMEOUT).stream()
+                .flatMap(List::stream)
                 .toList();
     }
 

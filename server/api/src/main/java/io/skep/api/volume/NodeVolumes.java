@@ -29,8 +29,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /** Lists and removes the volumes of other nodes, through their {@link LocalVolumeEndpoints}. */
@@ -109,15 +107,15 @@ final class NodeVolumes {
         List<Node> sorted = nodes.stream()
                 .sorted(Comparator.comparing((Node node) -> DisplayFormat.name(node)))
                 .toList();
-        List<Callable<Inventory>> calls = sorted.stream()
-                .<Callable<Inventory>>map(node -> () -> list(node, withSizes, body))
-                .toList();
-        List<Optional<Inventory>> results = ParallelCalls.run(calls, timeout);
+
         Map<String, Inventory> inventories = new LinkedHashMap<>();
-        for (int i = 0; i < sorted.size(); i++) {
-            Node node = sorted.get(i);
-            String silent = "node " + DisplayFormat.name(node) + " is not responding";
-            inventories.put(node.getId(), results.get(i).orElse(new Inventory(node, Map.of(), silent)));
+        for (var outcome : ParallelCalls.each(sorted, each -> list(each, withSizes, body), timeout)) {
+            Node node = outcome.target();
+            String problem = "node " + DisplayFormat.name(node)
+                    + outcome.rejection()
+                            .map(error -> " failed to list its volumes: " + error)
+                            .orElse(" is not responding");
+            inventories.put(node.getId(), outcome.value().orElse(new Inventory(node, Map.of(), problem)));
         }
         return inventories;
     }
@@ -146,11 +144,8 @@ final class NodeVolumes {
             throw new ApiException(409, "node " + name + " runs an older Skep version; upgrade it first");
         }
         String uri = target.uri();
-        NodeCallStream<NodeRequest, NodeAnswer> stream = new NodeCallStream<>(cluster.callNode(NodeRequest.newBuilder()
-                .setNodeId(node.getId())
-                .setMethod(target.route().method())
-                .setUri(uri)
-                .build()));
+        NodeCallStream<NodeRequest, NodeAnswer> stream =
+                NodeRequests.open(cluster, node, target.route().method(), uri);
         return ForwardedCall.forward(uri, input, call, stream, name);
     }
 

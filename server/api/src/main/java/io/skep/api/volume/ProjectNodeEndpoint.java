@@ -22,8 +22,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.Callable;
 
 /** Finds the node on which a client runs, and answers that request on a node. */
 public final class ProjectNodeEndpoint {
@@ -74,16 +72,11 @@ public final class ProjectNodeEndpoint {
             List<Node> asked = nodes.stream()
                     .filter(node -> isCurrent(node) && NodeVolumes.unreachable(node) == null)
                     .toList();
-            List<Optional<Boolean>> answers = ParallelCalls.run(
-                    asked.stream()
-                            .<Callable<Boolean>>map(node -> () -> isClientsHost(node, query))
-                            .toList(),
-                    TIMEOUT);
-            for (int i = 0; i < asked.size(); i++) {
-                Node node = asked.get(i);
-                if (answers.get(i).orElse(false)) {
+            for (var answer : ParallelCalls.each(asked, each -> isClientsHost(each, query), TIMEOUT)) {
+                Node node = answer.target();
+                if (answer.value().orElse(false)) {
                     return new ProjectNode(node.getId(), DisplayFormat.name(node), writtenPaths(node), false);
-                } else if (answers.get(i).isPresent()) {
+                } else if (answer.value().isPresent()) {
                     unanswered.remove(node);
                 }
             }

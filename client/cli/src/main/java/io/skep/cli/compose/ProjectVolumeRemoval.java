@@ -2,6 +2,7 @@ package io.skep.cli.compose;
 
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.cli.service.ServiceTarget;
+import io.skep.common.volume.OldData;
 import io.skep.compose.deploy.SpecEdits;
 import io.skep.compose.deploy.StackVolumes;
 import io.skep.compose.file.ComposeNode;
@@ -76,6 +77,8 @@ final class ProjectVolumeRemoval {
         for (VolumeDetails volume : volumes.deleted()) {
             if (!volume.projectPath().isEmpty()) {
                 kept.put(volume.name(), "it has the data of " + volume.projectPath());
+            } else if (OldData.isName(volume.name()) && wanted.test(OldData.originalName(volume.name()))) {
+                kept.put(volume.name(), "it is old data; see skep volume ls");
             } else if (wanted.test(volume.name())) {
                 volume.services().stream()
                         .filter(others::contains)

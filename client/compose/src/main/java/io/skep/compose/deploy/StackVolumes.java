@@ -8,6 +8,7 @@ import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.StackLabels;
+import io.skep.common.volume.OldData;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,7 +32,6 @@ import java.util.stream.Stream;
  * a mount.
  */
 public final class StackVolumes {
-    private static final Pattern SET_ASIDE = Pattern.compile("\\.(replaced|failed)-[0-9]{8}T[0-9]{6}Z(-[0-9]+)?$");
     private static final Pattern ANONYMOUS = Pattern.compile("(\\.[0-9]+)?\\.anonymous-.*");
 
     private final StackApi api;
@@ -81,7 +81,7 @@ public final class StackVolumes {
     /** Leaves out the volumes that are old data already. */
     public void keepOldData() {
         for (String name : List.copyOf(deleted.keySet())) {
-            if (SET_ASIDE.matcher(name).find()) {
+            if (OldData.isName(name)) {
                 deleted.remove(name);
                 kept.put(name, "it is old data");
             }
@@ -90,7 +90,7 @@ public final class StackVolumes {
 
     /** Returns whether a volume has the present data of one of a service's anonymous mounts. */
     public static boolean isAnonymousOf(String service, String volume) {
-        return hasAnonymousName(service, volume) && !SET_ASIDE.matcher(volume).find();
+        return hasAnonymousName(service, volume) && !OldData.isName(volume);
     }
 
     private static boolean hasAnonymousName(String service, String volume) {
@@ -209,8 +209,13 @@ public final class StackVolumes {
         if (!labelled.isEmpty()) {
             return labelled;
         }
-        String original = SET_ASIDE.matcher(name).replaceFirst("");
-        if (deleted.containsKey(original)) {
+        String original = OldData.originalName(name);
+        // skep compose down --volumes deletes the original, and leaves its old data.
+        boolean wasDeleted = !original.equals(name)
+                && declaredBy.containsKey(original)
+                && !kept.containsKey(original)
+                && !otherUsers.containsKey(original);
+        if (deleted.containsKey(original) || wasDeleted) {
             return declaredBy.getOrDefault(original, "");
         }
         return users.getOrDefault(name, Map.of()).entrySet().stream()
@@ -275,7 +280,7 @@ public final class StackVolumes {
             }
             progress.accept("Deleting volume " + name);
             if (!delete(name, errors)) {
-                waiting.add(SET_ASIDE.matcher(name).replaceFirst(""));
+                waiting.add(OldData.originalName(name));
             }
         }
         for (String name : forgotten) {

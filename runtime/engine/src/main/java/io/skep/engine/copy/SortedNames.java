@@ -4,6 +4,7 @@ import io.skep.linux.LinuxException;
 import io.skep.linux.OpenDirectory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,7 @@ final class SortedNames {
 
     private final OpenDirectory directory;
     private final long availableBytes;
+    private final Predicate<String> omits;
     private final List<String> batch = new ArrayList<>();
     private long batchBytes;
     private int position;
@@ -27,7 +29,8 @@ final class SortedNames {
     /** The smallest name that was dropped from the batch, if any was. */
     private @Nullable String dropped = "";
 
-    SortedNames(OpenDirectory directory, long availableBytes) {
+    SortedNames(OpenDirectory directory, long availableBytes, Predicate<String> omits) {
+        this.omits = omits;
         this.directory = directory;
         this.availableBytes = availableBytes;
     }
@@ -71,7 +74,7 @@ final class SortedNames {
     }
 
     private void add(String name) {
-        if (name.compareTo(last) <= 0 || (dropped != null && name.compareTo(dropped) >= 0)) {
+        if (name.compareTo(last) <= 0 || (dropped != null && name.compareTo(dropped) >= 0) || omits.test(name)) {
             return;
         }
         batch.add(name);

@@ -8,6 +8,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,13 @@ final class TreeWalker {
      *
      * @param path starts with the name of the tree
      * @param budgetBytes memory for the listing, if the entry is a directory
+     * @param omits the names in it that are not part of the tree
      */
-    record Location(OpenDirectory parent, String name, String path, long budgetBytes) {}
+    record Location(OpenDirectory parent, String name, String path, long budgetBytes, Predicate<String> omits) {
+        Location(OpenDirectory parent, String name, String path, long budgetBytes) {
+            this(parent, name, path, budgetBytes, _ -> false);
+        }
+    }
 
     /** Chooses the entries of a directory that are visited. */
     @FunctionalInterface
@@ -47,7 +53,11 @@ final class TreeWalker {
             try (OpenDirectory parent = OpenDirectory.of(path.resolveSibling("."))) {
                 visit(
                         new Location(
-                                parent, String.valueOf(path.getFileName()), root.getKey(), SortedNames.BUDGET_BYTES),
+                                parent,
+                                String.valueOf(path.getFileName()),
+                                root.getKey(),
+                                SortedNames.BUDGET_BYTES,
+                                name -> OwnDirectories.isIn(path, name)),
                         visitor);
             }
         }
@@ -69,7 +79,7 @@ final class TreeWalker {
             throw e;
         }
         try (opened) {
-            SortedNames names = new SortedNames(opened, directory.budgetBytes());
+            SortedNames names = new SortedNames(opened, directory.budgetBytes(), directory.omits());
             for (String name = selection.next(names); name != null; name = selection.next(names)) {
                 visit(new Location(opened, name, directory.path() + "/" + name, names.remainingBytes()), visitor);
             }

@@ -1,5 +1,6 @@
 package io.skep.engine.volume;
 
+import io.skep.common.volume.OldData;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.linux.AtomicFiles;
@@ -46,7 +47,7 @@ public final class ExternalData {
         if (includes(other) && volumes.find(request.getName()) == null) {
             LocalDriver.validate(request.getName(), Map.of());
             Path home = Files.createTempDirectory(
-                    Objects.requireNonNull(home(other).getParent()), VolumeStaging.withSuffix(request.getName(), "-"));
+                    Objects.requireNonNull(home(other).getParent()), OldData.volumeName(request.getName(), "-"));
             LocalDriver.createDirectories(home);
             DiskSync.directory(home.resolveSibling("."));
             attach(volumes, request, home);

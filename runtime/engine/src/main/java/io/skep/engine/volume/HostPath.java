@@ -1,6 +1,7 @@
 package io.skep.engine.volume;
 
 import io.skep.common.EngineException;
+import io.skep.engine.copy.OwnDirectories;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
@@ -75,10 +76,10 @@ public record HostPath(boolean exists, boolean shared) {
         return null;
     }
 
-    /** Returns false for the entry that an empty file system has, and for Skep's temporary ones. */
+    /** Returns false for the entry that an empty file system has, and for Skep's own directories. */
     public static boolean isContent(Path entry) {
         String name = entry.getFileName().toString();
-        return !name.equals("lost+found") && !name.startsWith(".skep-");
+        return !name.equals("lost+found") && !OwnDirectories.hasName(name);
     }
 
     /** Resolves the symbolic links in a path, including dangling ones. */

@@ -4,6 +4,7 @@ import io.skep.common.EngineException;
 import io.skep.common.files.DirectoryPage;
 import io.skep.common.files.VolumeEntry;
 import io.skep.common.text.ByteSizes;
+import io.skep.common.volume.OldData;
 import io.skep.engine.file.ConfinedRoot;
 import io.skep.engine.file.ConfinedRoot.Entry;
 import io.skep.engine.file.HostMounts;
@@ -315,7 +316,7 @@ public final class LiveFiles {
 
     private static Entry unusedSibling(Entry entry) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            String suffix = SharedDataSwap.replacedSuffix() + (attempt == 1 ? "" : "-" + attempt);
+            String suffix = OldData.replacedSuffix() + (attempt == 1 ? "" : "-" + attempt);
             String stem = entry.name();
             while (FileNames.encode(stem + suffix).length > NAME_BYTES_MAX) {
                 stem = stem.substring(0, stem.offsetByCodePoints(stem.length(), -1));

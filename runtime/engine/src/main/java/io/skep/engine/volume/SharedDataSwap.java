@@ -1,5 +1,6 @@
 package io.skep.engine.volume;
 
+import io.skep.common.volume.OldData;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
 import java.io.IOException;
@@ -9,9 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -27,8 +25,6 @@ import java.util.UUID;
  * <p>Methods may block in the kernel, and belong on a platform thread.
  */
 public final class SharedDataSwap implements AutoCloseable {
-    private static final DateTimeFormatter SUFFIX =
-            DateTimeFormatter.ofPattern("'.replaced-'uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
     private static final String SWAPS = "swaps";
     private static final String NEW = "new";
     private static final String OLD = "old";
@@ -41,11 +37,6 @@ public final class SharedDataSwap implements AutoCloseable {
         this.home = home;
         this.data = home.resolve(LocalDriver.DATA);
         this.directory = directory;
-    }
-
-    /** Returns the suffix for the name of data that a restore replaces now. */
-    public static String replacedSuffix() {
-        return SUFFIX.format(Instant.now());
     }
 
     /** Returns the directory for downloads, beside a volume's data. Each restore empties it. */
@@ -100,6 +91,11 @@ public final class SharedDataSwap implements AutoCloseable {
         return downloads(data).resolve(directory.getFileName());
     }
 
+    private Path unusedName() {
+        return home.resolve(
+                OldData.unused(LocalDriver.DATA + OldData.replacedSuffix(), name -> Files.exists(home.resolve(name))));
+    }
+
     /** Removes the directory. Renaming it would not do, because an NFS client can still reach it by its handle. */
     private void end() throws IOException {
         Files.createDirectories(downloads(data));
@@ -107,9 +103,7 @@ public final class SharedDataSwap implements AutoCloseable {
             renameIfExists(directory.resolve(NEW), discarded());
             // Checked first, because from then on the restoring node has no rename left to make.
             if (Files.exists(directory.resolve(OLD))) {
-                renameIfExists(
-                        directory.resolve(OLD),
-                        Files.exists(data) ? home.resolve(LocalDriver.DATA + replacedSuffix()) : data);
+                renameIfExists(directory.resolve(OLD), Files.exists(data) ? unusedName() : data);
             }
             try {
                 Files.deleteIfExists(directory);

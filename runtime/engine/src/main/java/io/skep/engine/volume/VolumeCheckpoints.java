@@ -1,5 +1,6 @@
 package io.skep.engine.volume;
 
+import io.skep.common.volume.OldData;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.linux.AtomicFiles;
@@ -73,7 +74,7 @@ public final class VolumeCheckpoints {
      */
     public boolean restore(Volume volume, String id, String keptSuffix) throws IOException {
         Path data = Path.of(volume.getMountpoint());
-        String kept = VolumeStaging.withSuffix(volume.getName(), keptSuffix);
+        String kept = OldData.volumeName(volume.getName(), keptSuffix);
         Path mark = directory(volume, id).resolve(RESTORED_BY);
         try (var _ = locks.lock(volume.getName())) {
             if (!isRestorable(volume, id)) {
@@ -102,9 +103,9 @@ public final class VolumeCheckpoints {
 
     /** Deletes the volume with the data that a restore replaced, unless someone has put it to use. */
     public void discardReplaced(String name, String keptSuffix) {
-        Volume kept = volumes.find(VolumeStaging.withSuffix(name, keptSuffix));
+        Volume kept = volumes.find(OldData.volumeName(name, keptSuffix));
         if (kept != null
-                && SetAsideVolumes.includes(kept)
+                && Volumes.isOldData(kept)
                 && !VolumeGeneration.isMarked(kept)
                 && !volumes.isUsed(kept.getName())) {
             volumes.remove(kept.getName(), true);

@@ -1,6 +1,7 @@
 package io.skep.engine.volume;
 
 import io.skep.common.Digests;
+import io.skep.common.volume.OldData;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.linux.AtomicFiles;
@@ -33,7 +34,6 @@ public final class VolumeStaging {
 
     private static final String TRASH = ".trash-";
     private static final String IMPORT = "import-";
-    private static final int KEPT_NAME_LENGTH_MAX = 200;
     private static final long SCRATCH_BYTES_MIN = 1L << 30;
 
     /** How long an interrupted import can be resumed. */
@@ -147,7 +147,13 @@ public final class VolumeStaging {
         VolumeGeneration.markUnclaimed(volume);
         Volume kept = install(
                 staged, CreateVolume.newBuilder().setName(keptName(name)).build());
-        PathExchange.exchange(data, Path.of(kept.getMountpoint()));
+        try {
+            PathExchange.exchange(data, Path.of(kept.getMountpoint()));
+        } catch (IOException e) {
+            // It holds the new data, although its name says that it holds the replaced data.
+            volumes.remove(kept.getName(), true);
+            throw e;
+        }
         DiskSync.directory(data.resolveSibling("."));
         DiskSync.directory(Path.of(kept.getMountpoint()).resolveSibling("."));
         return kept.getName();
@@ -155,16 +161,9 @@ public final class VolumeStaging {
 
     /** Returns an unused name for a volume that keeps replaced data. */
     public String keptName(String name) {
-        String first = withSuffix(name, SharedDataSwap.replacedSuffix());
-        String unused = first;
-        for (int count = 2; Files.exists(directory.resolveSibling(unused)); count++) {
-            unused = first + "-" + count;
-        }
-        return unused;
-    }
-
-    public static String withSuffix(String name, String suffix) {
-        return name.substring(0, Math.min(name.length(), KEPT_NAME_LENGTH_MAX)) + suffix;
+        return OldData.unused(
+                OldData.volumeName(name, OldData.replacedSuffix()),
+                each -> Files.exists(directory.resolveSibling(each)));
     }
 
     static void requireValidId(String id) throws IOException {

@@ -3,6 +3,7 @@ package io.skep.engine.volume;
 import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.label.SkepLabel;
+import io.skep.common.volume.OldData;
 import io.skep.common.volume.SharedVolumeTerms;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
@@ -255,6 +256,11 @@ public final class Volumes {
             }
         });
         return bytes[0];
+    }
+
+    /** Returns whether a volume has old data. That is its only copy, and no container uses it. */
+    public static boolean isOldData(Volume volume) {
+        return VolumeGeneration.appliesTo(volume) && OldData.isName(volume.getName());
     }
 
     /** Creates a volume, or returns the existing one of that name unchanged. */

@@ -258,7 +258,7 @@ final class TreeCopyTest {
         shell(source, "seq 1000 | xargs touch");
         List<String> names = new ArrayList<>();
         try (OpenDirectory open = OpenDirectory.of(source)) {
-            SortedNames sorted = new SortedNames(open, 10_000);
+            SortedNames sorted = new SortedNames(open, 10_000, _ -> false);
             for (String name = sorted.next(); name != null; name = sorted.next()) {
                 assertThat(sorted.remainingBytes()).isGreaterThanOrEqualTo(5_000);
                 names.add(name);

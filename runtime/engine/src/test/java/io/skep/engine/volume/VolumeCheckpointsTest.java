@@ -119,9 +119,9 @@ final class VolumeCheckpointsTest {
             var _ = volumes.staging().replace(staged, name);
         }
 
-        assertThat(restart().all()).filteredOn(SetAsideVolumes::includes).hasSize(3);
+        assertThat(restart().all()).filteredOn(Volumes::isOldData).hasSize(3);
         assertThat(restart().all())
-                .filteredOn(each -> !SetAsideVolumes.includes(each))
+                .filteredOn(each -> !Volumes.isOldData(each))
                 .allMatch(VolumeGeneration::isMarked)
                 .extracting(Volume::getName)
                 .containsExactly("db", "db.replaced-by-hand");

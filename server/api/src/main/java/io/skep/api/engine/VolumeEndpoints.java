@@ -10,7 +10,6 @@ import io.skep.api.http.Router;
 import io.skep.api.json.RecordJson;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
-import io.skep.engine.volume.SetAsideVolumes;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
 import io.skep.node.SwarmNode;
@@ -129,7 +128,7 @@ public final class VolumeEndpoints {
     }
 
     private boolean isSetAside(Volume volume) {
-        return SetAsideVolumes.includes(volume) && isInSwarm();
+        return Volumes.isOldData(volume) && isInSwarm();
     }
 
     private boolean isInSwarm() {

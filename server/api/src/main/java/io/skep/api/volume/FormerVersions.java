@@ -4,11 +4,11 @@ import io.skep.apitypes.volume.FormerVersion;
 import io.skep.apitypes.volume.LocalFileQuery;
 import io.skep.certs.PrivateFiles;
 import io.skep.common.EngineException;
+import io.skep.common.volume.OldData;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.LiveFiles;
-import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.FileNames;
 import java.io.IOException;
@@ -44,11 +44,10 @@ final class FormerVersions {
 
     private static FormerVersion keepBeside(LiveFiles files, String inside, Path path)
             throws IOException, InterruptedException {
-        String first = files.root().getFileName() + SharedDataSwap.replacedSuffix();
-        Path directory = files.root().resolveSibling(first);
-        for (int count = 2; Files.exists(directory, LinkOption.NOFOLLOW_LINKS); count++) {
-            directory = directory.resolveSibling(first + "-" + count);
-        }
+        String first = files.root().getFileName() + OldData.replacedSuffix();
+        Path directory = files.root()
+                .resolveSibling(OldData.unused(
+                        first, name -> Files.exists(files.root().resolveSibling(name), LinkOption.NOFOLLOW_LINKS)));
         PrivateFiles.createDirectory(directory);
         files.moveOut(inside, directory.resolve(path));
         return new FormerVersion("", directory.resolve(path).toString(), "", "");

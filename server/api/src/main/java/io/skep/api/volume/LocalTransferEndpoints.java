@@ -10,6 +10,7 @@ import io.skep.apitypes.volume.VolumeExportQuery;
 import io.skep.apitypes.volume.VolumeImportQuery;
 import io.skep.common.EngineException;
 import io.skep.common.volume.MountLabels;
+import io.skep.common.volume.OldData;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.VolumeUsers;
@@ -21,7 +22,6 @@ import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.MountPoint;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.HostPath;
-import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.linux.AtomicFiles;
@@ -316,7 +316,7 @@ final class LocalTransferEndpoints {
             throw EngineException.conflict(
                     path + " is in use by container " + VolumeUsers.name(users.getFirst()) + "; stop it first");
         }
-        Path kept = real.resolveSibling(real.getFileName() + SharedDataSwap.replacedSuffix());
+        Path kept = real.resolveSibling(real.getFileName() + OldData.replacedSuffix());
         try {
             Files.move(real, kept, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {

@@ -32,6 +32,7 @@ import io.skep.common.EngineException;
 import io.skep.common.files.DirectoryPage;
 import io.skep.common.files.VolumeEntry;
 import io.skep.common.json.JsonView;
+import io.skep.common.volume.OldData;
 import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.access.VolumeFilePolicy;
@@ -42,7 +43,6 @@ import io.skep.control.data.volume.SharedVolumeRules;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.engine.file.RebasedArchive;
-import io.skep.engine.volume.SetAsideVolumes;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.LeasedActivity;
 import io.skep.node.SwarmNode;
@@ -106,7 +106,7 @@ public final class VolumeFileEndpoints {
             String name = ClusterVolumeEndpoints.name(call);
             // Whoever may restore a path may read what that has replaced.
             boolean inherits = route.method().equals("GET") && state.volumes().get(name) == null;
-            authorize(state, inherits ? SetAsideVolumes.originalName(name) : name);
+            authorize(state, inherits ? OldData.originalName(name) : name);
             try {
                 return handler.handle(call, state, name);
             } catch (NodeRequests.RejectedException e) {

@@ -10,6 +10,7 @@ import io.skep.apitypes.volume.RenameDetails;
 import io.skep.apitypes.volume.SetAsideCopy;
 import io.skep.apitypes.volume.StartedRename;
 import io.skep.apitypes.volume.VolumeRoutes;
+import io.skep.common.volume.OldData;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;
@@ -17,7 +18,6 @@ import io.skep.control.data.backup.VolumeJobs;
 import io.skep.control.data.rename.VolumeRenames;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
-import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.Volumes;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -39,7 +39,6 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code /skep/volumes/{name}/rename}: starts and follows the rename of a volume. A Skep extension. */
 final class VolumeRenameEndpoints {
-    private static final int KEPT_PREFIX_LENGTH_MAX = 200;
     private static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
     private final ClusterProvider clusterProvider;
@@ -99,13 +98,9 @@ final class VolumeRenameEndpoints {
     }
 
     private static String oldDataName(ClusterState state, Inventory inventory, String name) {
-        String first =
-                name.substring(0, Math.min(name.length(), KEPT_PREFIX_LENGTH_MAX)) + SharedDataSwap.replacedSuffix();
-        String free = first;
-        for (int count = 2; !inventory.lacks(free) || state.volumes().get(free) != null; count++) {
-            free = first + "-" + count;
-        }
-        return free;
+        return OldData.unused(
+                OldData.volumeName(name, OldData.replacedSuffix()),
+                each -> !inventory.lacks(each) || state.volumes().get(each) != null);
     }
 
     private SetAsideCopy setAside(String name, SetAsideCopy.Request copy) throws InterruptedException {

@@ -2,6 +2,7 @@ package io.skep.backup.content;
 
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.SnapshotFacts;
+import io.skep.common.volume.OldData;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,14 +24,11 @@ import org.jspecify.annotations.Nullable;
  * only one.
  */
 public final class ContentCounter implements Restic.FileConsumer {
-    /** The prefix of the copies that safe updates keep inside a host path. No backup includes them. */
-    public static final String UPDATE_COPIES = ".skep-copies-";
 
     /** Healthy apps truncate and delete these all the time. */
     private static final Pattern TRANSIENT = Pattern.compile(
             "(^|/)(pg_wal|pg_xlog|pg_stat_tmp|#innodb_\\w+|wal|journal|logs?|\\.?cache|te?mp|transcodes|sessions)/"
-                    + "|(-wal|-shm|-journal|\\.(aof|tmp|pid|lock|err)|\\.log([.-][0-9][^/]*)?|(binlog|-bin)\\.[0-9]+|ibtmp1)$"
-                    + "|\\.replaced-[0-9]|^\\.failed-[0-9]",
+                    + "|(-wal|-shm|-journal|\\.(aof|tmp|pid|lock|err)|\\.log([.-][0-9][^/]*)?|(binlog|-bin)\\.[0-9]+|ibtmp1)$",
             Pattern.CASE_INSENSITIVE);
 
     private static final Pattern DUMP_NAME = Pattern.compile(
@@ -85,7 +84,8 @@ public final class ContentCounter implements Restic.FileConsumer {
 
     @Override
     public void accept(String path, long size, Instant modified) {
-        if (path.contains(UPDATE_COPIES)) {
+        // Old data must not hide that the app's own has vanished.
+        if (Stream.of(path.split("/", -1)).anyMatch(name -> name.startsWith(".skep-") || OldData.isName(name))) {
             return;
         }
         files++;

@@ -238,6 +238,15 @@ public final class Restic implements AutoCloseable {
         return save(command, timeout);
     }
 
+    /** Returns flags for {@link #backUp}, and those that leave out exactly these absolute paths. */
+    public static String[] excluding(List<Path> paths, String... flags) {
+        return Stream.concat(
+                        Stream.of(flags),
+                        paths.stream()
+                                .map(path -> "--exclude=" + path.toString().replaceAll("[\\\\*?\\[]", "\\\\$0")))
+                .toArray(String[]::new);
+    }
+
     /** Backs up one file. */
     public Saved backUp(String fileName, byte[] content, String clusterId, String tags)
             throws IOException, InterruptedException {

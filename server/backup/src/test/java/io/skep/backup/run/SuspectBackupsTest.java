@@ -103,8 +103,8 @@ final class SuspectBackupsTest {
     void whatAFailedUpdateHasLeftInAMountPointHidesNoLoss() throws Exception {
         write("db", 100 << 10);
         assertThat(backUp("")).isEmpty();
-        Files.createDirectory(data.resolve(".failed-20260301"));
-        write(".failed-20260301/db", 100 << 10);
+        Files.createDirectory(data.resolve(".failed-20260301T120000Z"));
+        write(".failed-20260301T120000Z/db", 100 << 10);
         write("db", 4096);
         assertThat(backUp("")).isEqualTo("has shrunk from 100 KiB to 4 KiB");
     }

@@ -20,7 +20,6 @@ import io.skep.engine.volume.DockerEngineVolumes;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.Volumes;
-import io.skep.linux.PathExchange;
 import io.skep.wire.AnonymousVolume;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
@@ -179,26 +178,15 @@ public final class TaskVolumes {
     }
 
     /**
-     * Swaps a volume's data with a directory, unless its generation differs from the expected one. A task updates the
-     * generation before it starts.
+     * Replaces a volume's data, unless its generation differs from the expected one. A task updates the generation
+     * before it starts.
      */
-    public synchronized void exchangeData(Volume volume, @Nullable VolumeGeneration expected, Path other)
-            throws IOException {
-        requireGeneration(volume, expected);
-        PathExchange.exchange(Path.of(volume.getMountpoint()), other);
-    }
-
-    /** Like {@link #exchangeData} for a volume on another disk, whose former data is kept there. */
     public synchronized void replaceData(Volume volume, @Nullable VolumeGeneration expected, Path staged)
             throws IOException {
-        requireGeneration(volume, expected);
-        var _ = volumes.get().staging().replace(staged, volume.getName());
-    }
-
-    private static void requireGeneration(Volume volume, @Nullable VolumeGeneration expected) throws IOException {
         if (!Objects.equals(expected, VolumeGeneration.of(volume))) {
             throw new IOException("a task has started to write to the volume meanwhile; try again");
         }
+        var _ = volumes.get().staging().replace(staged, volume.getName());
     }
 
     /** Marks the volumes that were pinned while their task ran. If that fails, the next task does it. */

@@ -28,6 +28,7 @@ import io.skep.task.data.periodic.PeriodicWorkers;
 import io.skep.task.data.periodic.StoredCopyCheck;
 import io.skep.task.data.replica.EngineReplicas;
 import io.skep.task.data.replica.ReplicaConverter;
+import io.skep.task.data.storage.DataStorages;
 import io.skep.task.data.worker.DataWriters;
 import io.skep.task.data.worker.PausedPass;
 import io.skep.task.data.worker.RelayConnection;
@@ -64,6 +65,7 @@ public final class EngineVolumeOperator implements VolumeOperator {
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
     private final TaskVolumes claims;
+    private final DataStorages storages;
     private final ClaimedPaths paths;
     private final EngineVolumeJobs jobs;
     private final TaskImages images;
@@ -102,6 +104,7 @@ public final class EngineVolumeOperator implements VolumeOperator {
                         .toList());
         this.volumes = volumes;
         this.users = () -> new VolumeUsers(containers.get(), volumes.get());
+        this.storages = new DataStorages(volumes, users, claims, paths);
         this.periodic = new PeriodicWorkers(volumes, users, volumesDirectory, paths, pausedPass, leases, guard);
     }
 
@@ -111,9 +114,9 @@ public final class EngineVolumeOperator implements VolumeOperator {
             case RECEIVE ->
                 operation.getReceive().getRelayId().isEmpty()
                         ? () -> {}
-                        : new MoveTarget(operation, context, volumes, users, paths);
+                        : new MoveTarget(operation, context, volumes, users, paths, storages);
             case DELETE_COPY -> () -> deleteCopy(operation.getVolumes(0));
-            case JOB -> jobs.worker(operation, context, claims);
+            case JOB -> jobs.worker(operation, context, storages);
             case PULL -> () -> ImagePrefetch.run(images, operation.getPull(), context);
             case CHECKPOINT -> new CheckpointTaker(operation, volumes, passes(operation, context), paths, pausedPass);
             case RESTORE_CHECKPOINT -> new CheckpointRestorer(operation, volumes, users, paths);

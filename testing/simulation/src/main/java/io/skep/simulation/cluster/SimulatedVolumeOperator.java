@@ -285,7 +285,10 @@ final class SimulatedVolumeOperator implements VolumeOperator {
             }
         }
 
-        /** Like {@code VolumeRestorer}: prepares, confirms with the leader, and commits unless a writer has started. */
+        /**
+         * Like {@code SharedVolumeStorage}: prepares, confirms with the leader, and commits unless a writer has
+         * started.
+         */
         private void swap(String name, VolumeJob job) {
             BooleanSupplier untouched;
             if (SimulatedVolumes.isShared(name)) {

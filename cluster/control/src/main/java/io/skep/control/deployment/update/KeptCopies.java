@@ -1,6 +1,7 @@
 package io.skep.control.deployment.update;
 
 import io.skep.apitypes.stack.CopyEndCode;
+import io.skep.common.volume.OldData;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.NodeCapabilities;
@@ -29,9 +30,6 @@ import java.util.stream.Stream;
 public final class KeptCopies {
     private static final Duration RETENTION = Duration.ofDays(7);
 
-    /** Nodes shorten a volume's name to this before they append the suffix. */
-    private static final int KEPT_NAME_LENGTH_MAX = 200;
-
     private KeptCopies() {}
 
     /** Returns whether a finished update has a copy: of all its volumes, or of those that no restore has used. */
@@ -49,7 +47,7 @@ public final class KeptCopies {
 
     /** Returns the name of the volume with the data that an update's restore took from another. */
     public static String keptName(StackUpdate update, String volume) {
-        return volume.substring(0, Math.min(volume.length(), KEPT_NAME_LENGTH_MAX)) + update.getKeptSuffix();
+        return OldData.volumeName(volume, update.getKeptSuffix());
     }
 
     public static Instant expiry(StackUpdate update) {

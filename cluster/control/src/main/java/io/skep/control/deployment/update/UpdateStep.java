@@ -1,6 +1,7 @@
 package io.skep.control.deployment.update;
 
 import io.skep.common.text.HumanDuration;
+import io.skep.common.volume.OldData;
 import io.skep.control.cluster.NodeLiveness;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
@@ -23,11 +24,8 @@ import io.skep.wire.VolumeRecord;
 import io.skep.wire.VolumeSurvey;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -56,9 +54,6 @@ final class UpdateStep {
 
     /** Lets a client read the failed task's log, which a rollback removes together with a new service. */
     private static final Duration DIAGNOSIS_TIME = Duration.ofMillis(1500);
-
-    private static final DateTimeFormatter SUFFIX_TIME =
-            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /** What the steps of one leader share. */
     record Leader(
@@ -222,7 +217,7 @@ final class UpdateStep {
             enter(Phase.COPYING);
         } else {
             KeptCopies.take(transaction, undone, update);
-            beginRestore(".replaced-");
+            beginRestore(OldData.Cause.REPLACED);
         }
     }
 
@@ -303,13 +298,13 @@ final class UpdateStep {
                 enter(Phase.RESTARTING);
             }
         } else if (leader.tasks().stop(transaction, now, update)) {
-            beginRestore(".failed-");
+            beginRestore(OldData.Cause.FAILED);
         }
     }
 
-    private void beginRestore(String suffix) {
+    private void beginRestore(OldData.Cause cause) {
         RestoreScope.record(state, next);
-        next.setKeptSuffix(suffix + SUFFIX_TIME.format(now));
+        next.setKeptSuffix(cause.suffix(now));
         enter(Phase.RESTORING);
     }
 

@@ -2,13 +2,12 @@ package io.skep.task.data.backup;
 
 import io.skep.agent.exec.VolumeOperator;
 import io.skep.backup.restic.ResticDirectories;
-import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
-import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.volume.Volumes;
 import io.skep.engine.volume.WriterFreezer;
-import io.skep.task.container.TaskVolumes;
+import io.skep.task.data.storage.DataStorage;
+import io.skep.task.data.storage.DataStorages;
 import io.skep.task.data.worker.BackupPauses;
 import io.skep.task.data.worker.VolumeWorker;
 import io.skep.wire.VolumeOperation;
@@ -61,19 +60,16 @@ public final class EngineVolumeJobs {
         return pauses;
     }
 
-    public VolumeWorker worker(VolumeOperation operation, VolumeOperator.Context context, TaskVolumes claims) {
-        return new VolumeJobWorker(operation, context, directories, job(operation, claims));
+    public VolumeWorker worker(VolumeOperation operation, VolumeOperator.Context context, DataStorages storages) {
+        return new VolumeJobWorker(operation, context, directories, job(operation, storages));
     }
 
-    private VolumeJobWorker.Job job(VolumeOperation operation, TaskVolumes claims) {
-        if (!operation.getJob().getJob().getRestore()) {
-            return new VolumeSaver(containers, volumes, execs, claims, pauses, uploads);
-        }
-        return operation.getVolumes(0).getHostPath().isEmpty()
-                ? new VolumeRestorer(volumes, () -> new VolumeUsers(containers.get(), volumes.get()), claims)
-                : new BindRestorer(() -> containers.get().all().stream()
-                        .map(Container::record)
-                        .filter(VolumeUsers::isRunning)
-                        .toList());
+    private VolumeJobWorker.Job job(VolumeOperation operation, DataStorages storages) {
+        // On the worker's thread, because it waits for the engine.
+        Supplier<DataStorage> storage =
+                () -> storages.of(operation.getVolumes(0), operation.getJob().getLabelsMap());
+        return operation.getJob().getJob().getRestore()
+                ? new SnapshotRestorer(storage)
+                : new VolumeSaver(containers, volumes, execs, storage, pauses, uploads);
     }
 }

@@ -14,14 +14,12 @@ import io.skep.engine.container.Containers;
 import io.skep.engine.container.Execs;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.IdleTree;
-import io.skep.engine.record.Volume;
-import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.copy.OwnDirectories;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.DiskSync;
 import io.skep.linux.MemoryTurns;
-import io.skep.task.container.TaskVolumes;
-import io.skep.task.data.path.BoundPath;
 import io.skep.task.data.path.HostPathCheck;
+import io.skep.task.data.storage.DataStorage;
 import io.skep.task.data.worker.BackupPauses;
 import io.skep.task.data.worker.DataWriters;
 import io.skep.wire.BackupVerdict;
@@ -29,7 +27,6 @@ import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeJob;
 import io.skep.wire.VolumeJobOrder;
 import io.skep.wire.VolumeOperation;
-import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -60,7 +57,6 @@ import org.slf4j.LoggerFactory;
 final class VolumeSaver implements VolumeJobWorker.Job {
     private static final String SERVICE_LABEL = "com.docker.swarm.service.id";
     private static final Duration TIMESTAMP_MARGIN = Duration.ofSeconds(2);
-    private static final String EXCLUDE = "--exclude=" + ContentCounter.UPDATE_COPIES + "*";
     private static final Duration STALL_LIMIT = Duration.ofSeconds(40);
     private static final int FINAL_PASSES_MAX = 3;
     private static final Logger LOG = LoggerFactory.getLogger(VolumeSaver.class);
@@ -71,7 +67,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
     private final DataWriters writers;
     private final Supplier<Volumes> volumes;
     private final Supplier<Execs> execs;
-    private final TaskVolumes claims;
+    private final Supplier<DataStorage> source;
     private final BackupPauses pauses;
     private final Lock uploads;
     private @Nullable BackupVerdict verdict;
@@ -80,11 +76,11 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             Supplier<Containers> containers,
             Supplier<Volumes> volumes,
             Supplier<Execs> execs,
-            TaskVolumes claims,
+            Supplier<DataStorage> source,
             BackupPauses pauses,
             Lock uploads) {
         this.uploads = uploads;
-        this.claims = claims;
+        this.source = source;
         this.writers = new DataWriters(containers);
         this.volumes = volumes;
         this.execs = execs;
@@ -96,7 +92,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             throws IOException, TaskFailure, InterruptedException {
         VolumeJobOrder order = operation.getJob();
         VolumeClaim claim = operation.getVolumes(0);
-        Path data = requireData(claim);
+        Path data = source.get().tree();
         Instant start = Instant.now();
         List<String> commands = new ArrayList<>();
         for (VolumeJob.Dump dump : order.getJob().getDumpsList()) {
@@ -173,6 +169,7 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             String identity)
             throws IOException, InterruptedException {
         VolumeJob.Mode mode = order.getJob().getMode();
+        List<Path> omitted = claim.getHostPath().isEmpty() ? List.of() : OwnDirectories.below(data);
         if (mode == VolumeJob.Mode.LIVE) {
             SnapshotFacts facts = judge.judge(data);
             return new Judged(
@@ -181,15 +178,19 @@ final class VolumeSaver implements VolumeJobWorker.Job {
                                     order.getClusterId(),
                                     identity + "," + facts.tags(),
                                     Restic.TRANSFER_TIMEOUT,
-                                    EXCLUDE)
+                                    Restic.excluding(omitted))
                             .snapshot(),
                     facts);
         }
         Instant start = Instant.now();
         sync(data);
         try (IdleTree idle = observe(data, start)) {
-            Restic.Saved first =
-                    restic.backUp(data, order.getClusterId(), ResticSnapshot.PARTIAL, Restic.TRANSFER_TIMEOUT, EXCLUDE);
+            Restic.Saved first = restic.backUp(
+                    data,
+                    order.getClusterId(),
+                    ResticSnapshot.PARTIAL,
+                    Restic.TRANSFER_TIMEOUT,
+                    Restic.excluding(omitted));
             SnapshotFacts facts = judge.judge(data);
             String tags = identity + "," + facts.tags();
             restic.setStallLimit(STALL_LIMIT);
@@ -205,7 +206,11 @@ final class VolumeSaver implements VolumeJobWorker.Job {
             String snapshot = finish(order, claim, restic, left -> {
                 markChangedFiles(data, start.minus(TIMESTAMP_MARGIN));
                 return restic.backUp(
-                        data, order.getClusterId(), tags, left.get(), EXCLUDE, "--parent", first.snapshot());
+                        data,
+                        order.getClusterId(),
+                        tags,
+                        left.get(),
+                        Restic.excluding(omitted, "--parent", first.snapshot()));
             });
             return new Judged(snapshot, facts);
         }
@@ -267,31 +272,6 @@ final class VolumeSaver implements VolumeJobWorker.Job {
                         e);
             }
         }
-    }
-
-    /** An empty or outdated directory must not become the newest backup. */
-    private Path requireData(VolumeClaim claim) throws IOException, TaskFailure, InterruptedException {
-        HostPathCheck.require(claim);
-        if (!claim.getHostPath().isEmpty()) {
-            Path source = BoundPath.of(claim.getHostPath()).real();
-            if (!Files.isDirectory(source) && !Files.isRegularFile(source)) {
-                throw new IOException(
-                        source + " is missing, or neither a directory nor a file; check that its disk is mounted");
-            }
-            return source;
-        }
-        if (claim.getKind() == VolumeRecord.Kind.PINNED) {
-            claims.mark(claim);
-        }
-        Volume volume = volumes.get().require(claim.getName());
-        if (claim.getKind() == VolumeRecord.Kind.PINNED && !VolumeGeneration.appliesTo(volume)) {
-            throw new IOException("its volume of this name has a driver or a device");
-        }
-        Path data = Path.of(volume.getMountpoint());
-        if (!Files.isDirectory(data, LinkOption.NOFOLLOW_LINKS)) {
-            throw new IOException(data + " is not a directory");
-        }
-        return data;
     }
 
     /** Returns false if the service has no container in which the command could run. */

@@ -1,7 +1,7 @@
 /**
  * Backs up and restores volumes and host paths.
  *
- * <p>Start with {@link EngineVolumeJobs}, {@link VolumeSaver} and {@link VolumeRestorer}.
+ * <p>Start with {@link EngineVolumeJobs}, {@link VolumeSaver} and {@link SnapshotRestorer}.
  */
 @NullMarked
 package io.skep.task.data.backup;

@@ -11,7 +11,6 @@ import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.HostPath;
-import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
@@ -21,6 +20,8 @@ import io.skep.task.data.path.ClaimedPaths;
 import io.skep.task.data.path.HostPathCheck;
 import io.skep.task.data.path.HostPathStaging;
 import io.skep.task.data.path.PathSwap;
+import io.skep.task.data.storage.DataStorage;
+import io.skep.task.data.storage.DataStorages;
 import io.skep.task.data.worker.RelayConnection;
 import io.skep.task.data.worker.VolumeWorker;
 import io.skep.wire.HostPathOffer;
@@ -50,6 +51,7 @@ public final class MoveTarget implements VolumeWorker {
     private final Supplier<Volumes> volumes;
     private final Supplier<VolumeUsers> users;
     private final ClaimedPaths paths;
+    private final DataStorages storages;
     private final VolumeOperation operation;
     private final List<String> setAside = new ArrayList<>();
     private @Nullable RelayConnection connection;
@@ -59,8 +61,10 @@ public final class MoveTarget implements VolumeWorker {
             VolumeOperator.Context context,
             Supplier<Volumes> volumes,
             Supplier<VolumeUsers> users,
-            ClaimedPaths paths) {
+            ClaimedPaths paths,
+            DataStorages storages) {
         this.paths = paths;
+        this.storages = storages;
         this.operation = operation;
         this.context = context;
         this.volumes = volumes;
@@ -85,7 +89,7 @@ public final class MoveTarget implements VolumeWorker {
         }
         VolumeStaging staging = volumes.get().staging();
         Path directory = staging.open(operation.getReceive().getMoveId(), requests.keySet());
-        Map<BoundPath, Path> staged = stagePaths(relay);
+        Map<VolumeClaim, Path> staged = stagePaths(relay);
         try (Closer open = Closer.create()) {
             List<TreeReceiver> receivers = new ArrayList<>();
             if (!requests.isEmpty()) {
@@ -104,14 +108,14 @@ public final class MoveTarget implements VolumeWorker {
                     directory.resolve(claim.getName()), Objects.requireNonNull(requests.get(claim.getName())));
             new VolumeGeneration(claim.getUid(), claim.getGeneration()).mark(volume);
         }
-        for (Map.Entry<BoundPath, Path> each : staged.entrySet()) {
-            PathSwap.replace(
-                    each.getKey(), each.getValue().resolve(HostPathStaging.TREE), SharedDataSwap.replacedSuffix());
+        for (Map.Entry<VolumeClaim, Path> each : staged.entrySet()) {
+            DataStorage storage = storages.of(each.getKey());
+            storage.replace(each.getValue().resolve(HostPathStaging.TREE), () -> {});
             AtomicFiles.deleteTree(each.getValue());
             // Includes what an interrupted attempt has set aside.
-            for (Path kept : PathSwap.setAside(each.getKey())) {
+            for (String kept : storage.kept()) {
                 LOG.info("volume: kept the earlier files of a host path: path={}", kept);
-                setAside.add(kept.toString());
+                setAside.add(kept);
             }
         }
     }
@@ -122,19 +126,19 @@ public final class MoveTarget implements VolumeWorker {
     }
 
     /** Reads the source's offers, and returns the staging directory of each host path. */
-    private Map<BoundPath, Path> stagePaths(RelayConnection relay) throws IOException {
-        Map<BoundPath, Path> staged = new LinkedHashMap<>();
+    private Map<VolumeClaim, Path> stagePaths(RelayConnection relay) throws IOException, InterruptedException {
+        Map<VolumeClaim, Path> staged = new LinkedHashMap<>();
         for (Map.Entry<VolumeClaim, BoundPath> each : paths.resolve(operation).entrySet()) {
             BoundPath path = each.getValue();
             requireDisk(
                     path,
                     HostPathOffer.parseDelimitedFrom(ByteStreams.limit(relay.input(), LABEL_BYTES_MAX))
                             .getMountPoint());
-            Path directory = paths.staging()
-                    .open(operation.getReceive().getMoveId(), each.getKey().getName(), path.workDirectory());
+            Path directory =
+                    storages.of(each.getKey()).stage(operation.getReceive().getMoveId());
             // The tasks have run on the source again since an interrupted installation.
             AtomicFiles.deleteTree(PathSwap.installing(directory.resolve(HostPathStaging.TREE)));
-            staged.put(path, directory);
+            staged.put(each.getKey(), directory);
         }
         return staged;
     }

@@ -1,6 +1,7 @@
 package io.skep.task.data.path;
 
 import io.skep.common.volume.MountLabels;
+import io.skep.engine.copy.OwnDirectories;
 import io.skep.engine.file.HostMounts;
 import io.skep.engine.record.MountPoint;
 import java.io.IOException;
@@ -51,12 +52,9 @@ public record BoundPath(Path real) {
         return resolve(Objects.requireNonNull(path.getParent())).resolve(path.getFileName());
     }
 
-    /** Returns whether this is a directory that cannot be swapped with a sibling: a mount point or a subvolume. */
+    /** See {@link OwnDirectories#isMountPoint}. */
     public boolean isMountPoint() throws IOException {
-        return Files.isDirectory(real)
-                && (HostMounts.isMounted(real)
-                        || !Files.getAttribute(real, "unix:dev")
-                                .equals(Files.getAttribute(real.resolveSibling("."), "unix:dev")));
+        return OwnDirectories.isMountPoint(real);
     }
 
     /** Returns the directory, on the same file system, that gets staged and replaced data. */

@@ -1,5 +1,7 @@
 package io.skep.task.data.path;
 
+import io.skep.common.volume.OldData;
+import io.skep.engine.copy.OwnDirectories;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.linux.DiskSync;
 import java.io.IOException;
@@ -9,7 +11,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -18,10 +19,6 @@ import java.util.stream.Stream;
  * deletes.
  */
 public final class PathSwap {
-    private static final String SUFFIX = "\\.(replaced|failed)-\\d[-\\dTZ]*";
-
-    /** The entries of a mount point that are not the application's. */
-    private static final Pattern STAYING = Pattern.compile("lost\\+found|\\.skep-.*|" + SUFFIX);
 
     private PathSwap() {}
 
@@ -59,7 +56,7 @@ public final class PathSwap {
     /** Durably moves the application's entries of a mount point into a directory inside it. */
     public static void moveEntries(Path path, Path directory) throws IOException {
         HostPathStaging.createPrivate(directory);
-        for (Path entry : entries(path, STAYING.asMatchPredicate().negate())) {
+        for (Path entry : entries(path, name -> !stays(name))) {
             Files.move(entry, unused(directory.resolve(entry.getFileName())), StandardCopyOption.ATOMIC_MOVE);
         }
         DiskSync.directory(directory);
@@ -87,7 +84,7 @@ public final class PathSwap {
             if (!Files.isDirectory(staged)) {
                 throw new IOException("the data is a file, and " + path + " is a mount point; unmount it first");
             }
-            if (!entries(path, STAYING.asMatchPredicate().negate()).isEmpty()) {
+            if (!entries(path, name -> !stays(name)).isEmpty()) {
                 moveEntries(path, path.resolve(suffix));
             }
             rename(staged, installing);
@@ -95,7 +92,7 @@ public final class PathSwap {
         for (Path entry : entries(installing, _ -> true)) {
             Path target = path.resolve(entry.getFileName());
             if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
-                if (STAYING.matcher(String.valueOf(entry.getFileName())).matches()) {
+                if (stays(String.valueOf(entry.getFileName()))) {
                     continue;
                 }
                 // Something has written it since an interrupted attempt.
@@ -110,12 +107,16 @@ public final class PathSwap {
         DiskSync.directory(path);
     }
 
+    /** Returns whether an entry of a mount point keeps its place. The name decides, because FAT has no owners. */
+    private static boolean stays(String name) {
+        return name.equals("lost+found") || OwnDirectories.hasName(name);
+    }
+
     /** Returns all that has been set aside for a path, in order of name. */
     public static List<Path> setAside(BoundPath bound) throws IOException {
-        String name = bound.isMountPoint()
-                ? ""
-                : Pattern.quote(String.valueOf(bound.real().getFileName()));
-        return entries(bound.workDirectory(), Pattern.compile(name + SUFFIX).asMatchPredicate());
+        String original =
+                bound.isMountPoint() ? "" : String.valueOf(bound.real().getFileName());
+        return entries(bound.workDirectory(), name -> OldData.isOf(original, name));
     }
 
     public static Path unused(Path first) {

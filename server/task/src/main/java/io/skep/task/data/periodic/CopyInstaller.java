@@ -1,6 +1,7 @@
 package io.skep.task.data.periodic;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.skep.common.volume.OldData;
 import io.skep.engine.container.VolumeUsers;
 import io.skep.engine.copy.StandbyCopy;
 import io.skep.engine.copy.TreeMirror;
@@ -9,9 +10,7 @@ import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.ReplicaData;
-import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
-import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
 import io.skep.linux.AtomicFiles;
 import io.skep.task.data.path.BoundPath;
@@ -134,7 +133,7 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
         Map<String, Path> trees = copy.complete()
                 .<Map<String, Path>>map(StandbyCopy.Contents::trees)
                 .orElse(Map.of());
-        StandbyRecord.Builder next = stored.record().toBuilder().setInstallSuffix(SharedDataSwap.replacedSuffix());
+        StandbyRecord.Builder next = stored.record().toBuilder().setInstallSuffix(OldData.replacedSuffix());
         for (Map.Entry<String, VolumeClaim> each : roots.entrySet()) {
             Path tree = trees.get(each.getKey());
             if (tree == null || !Files.exists(tree) || !next.containsRoots(each.getKey())) {
@@ -197,7 +196,7 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
         if (Files.exists(data) && (former == null || !former.getMountpoint().equals(data.toString()))) {
             generation.markHome(home);
             if (former != null) {
-                var _ = ExternalData.setAside(volumes.get(), former, VolumeStaging.withSuffix(name, suffix));
+                var _ = ExternalData.setAside(volumes.get(), former, OldData.volumeName(name, suffix));
             }
             CreateVolume request = CreateVolume.newBuilder()
                     .setName(name)
@@ -258,7 +257,7 @@ final class CopyInstaller implements PeriodicWorkers.CopyWork {
     /** Returns where the installation has put the former data, or the empty string. */
     private String setAside(VolumeClaim claim, String suffix) throws IOException {
         if (claim.getHostPath().isEmpty()) {
-            String name = VolumeStaging.withSuffix(claim.getName(), suffix);
+            String name = OldData.volumeName(claim.getName(), suffix);
             return volumes.get().find(name) == null ? "" : name;
         }
         return Stream.of(

@@ -1,13 +1,14 @@
 package io.skep.task.data.periodic;
 
 import io.skep.common.EngineException;
+import io.skep.common.volume.OldData;
 import io.skep.engine.container.VolumeUsers;
+import io.skep.engine.copy.OwnDirectories;
 import io.skep.engine.copy.TreeSize;
 import io.skep.engine.gate.DatabaseKind;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.ExternalData;
 import io.skep.engine.volume.HostPath;
-import io.skep.engine.volume.SharedDataSwap;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
@@ -130,7 +131,7 @@ final class FormerData {
                                     volumes.get(), volumes.get().require(claim.getName()), name)
                             .toString());
         } else {
-            root.setKept(PathSwap.unused(PathSwap.kept(new BoundPath(old), SharedDataSwap.replacedSuffix()))
+            root.setKept(PathSwap.unused(PathSwap.kept(new BoundPath(old), OldData.replacedSuffix()))
                     .toString());
         }
         root.setSeed(old.toString());
@@ -211,6 +212,11 @@ final class FormerData {
         if (kept.endsWith(SUPERSEDED)) {
             AtomicFiles.deleteTree(kept);
         } else if (Files.isDirectory(kept) && !VolumeStaging.isEmpty(kept)) {
+            if (OwnDirectories.hasName(String.valueOf(kept.getFileName()))) {
+                // It has the owner of the mount point, and would pass for the app's data.
+                Files.setAttribute(kept, "unix:uid", 0, LinkOption.NOFOLLOW_LINKS);
+                Files.setAttribute(kept, "unix:mode", 0700, LinkOption.NOFOLLOW_LINKS);
+            }
             return root.getKeptVolume().isEmpty() ? root.getKept() : root.getKeptVolume();
         } else if (Files.isDirectory(kept) && !root.getKeptVolume().isEmpty()) {
             volumes.get().remove(root.getKeptVolume(), true);

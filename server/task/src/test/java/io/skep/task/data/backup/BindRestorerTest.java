@@ -2,17 +2,24 @@ package io.skep.task.data.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.skep.backup.restic.Restic;
 import io.skep.backup.restic.ResticDirectories;
+import io.skep.engine.copy.OwnDirectories;
+import io.skep.engine.copy.TreeMirror;
 import io.skep.engine.record.ContainerRecord;
+import io.skep.task.container.TaskVolumes;
 import io.skep.task.data.path.BoundPath;
+import io.skep.task.data.path.ClaimedPaths;
+import io.skep.task.data.storage.DataStorages;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.VolumeOperation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -67,6 +74,51 @@ final class BindRestorerTest {
     }
 
     @Test
+    void theOldDataInAMountPointIsInNoBackupOrCopy() throws Exception {
+        BackupRepository repository = BackupRepository.newBuilder()
+                .setLocation(root.resolve("repository").toString())
+                .setPassword("password")
+                .build();
+        Path disk = Files.createDirectory(root.resolve("disk [1]*")).toRealPath();
+        run("mount", "-t", "tmpfs", "tmpfs", disk.toString());
+        try (Restic restic = new Restic(repository, ResticDirectories.of(root.resolve("data"), root.resolve("run")))) {
+            restic.init();
+            Files.writeString(disk.resolve("rows"), "backed up");
+            VolumeOperation backup = backUp(restic, disk);
+            Files.writeString(disk.resolve("rows"), "newer");
+            restore(restic, backup);
+            assertThat(contents(disk)).contains(".replaced/rows: newer");
+            for (String owners :
+                    List.of(".replaced-20200101T000000Z", ".skep-copies-mine", "app/.failed-20200101T000000Z")) {
+                Path directory = Files.createDirectories(disk.resolve(owners));
+                Files.setAttribute(directory, "unix:mode", owners.startsWith("app") ? 0700 : 0755);
+                Files.writeString(directory.resolve("note"), "mine");
+            }
+            String[] expected = {
+                "rows: backed up",
+                ".replaced/note: mine",
+                ".skep-copies-mine/note: mine",
+                "app/.failed-20200101T000000Z/note: mine"
+            };
+
+            String snapshot = restic.backUp(
+                            disk, "cluster", "app", Duration.ofMinutes(1), Restic.excluding(OwnDirectories.below(disk)))
+                    .snapshot();
+            assertThat(contents(restic.restore(snapshot, Files.createDirectory(root.resolve("restored")))))
+                    .containsExactlyInAnyOrder(expected);
+
+            Path copy = Files.createDirectory(root.resolve("copy"));
+            try (TreeMirror mirror = new TreeMirror(new BoundPath(disk).asTree(), copy, InstantSource.system())) {
+                var _ = mirror.begin();
+                mirror.pass(true, _ -> {});
+            }
+            assertThat(contents(copy.resolve("data"))).containsExactlyInAnyOrder(expected);
+        } finally {
+            run("umount", disk.toString());
+        }
+    }
+
+    @Test
     void aLinkIsFollowedButNotIntoTheSystem() throws IOException {
         Path data = Files.createDirectory(root.resolve("data")).toRealPath();
         Path link = Files.createSymbolicLink(root.resolve("link"), data);
@@ -87,7 +139,12 @@ final class BindRestorerTest {
     }
 
     private void restore(Restic restic, VolumeOperation operation) throws IOException, InterruptedException {
-        var _ = new BindRestorer(() -> running).run(operation, restic, new NoTasks());
+        DataStorages storages = new DataStorages(
+                () -> fail("a host path needs no volumes"),
+                () -> fail("a host path needs no volumes"),
+                new TaskVolumes(() -> fail("a host path needs no volumes"), () -> fail("a host path needs no volumes")),
+                new ClaimedPaths(root.resolve("engine"), () -> running));
+        var _ = new SnapshotRestorer(() -> storages.of(operation.getVolumes(0))).run(operation, restic, new NoTasks());
     }
 
     private static List<String> contents(Path directory) throws IOException {

@@ -11,12 +11,15 @@ import io.skep.engine.record.CreateVolume;
 import io.skep.engine.record.Volume;
 import io.skep.engine.volume.VolumeGeneration;
 import io.skep.task.container.TaskVolumes;
+import io.skep.task.data.path.ClaimedPaths;
+import io.skep.task.data.storage.DataStorages;
 import io.skep.wire.BackupRepository;
 import io.skep.wire.VolumeOperation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -52,10 +55,12 @@ final class VolumeRestorerTest {
                     .setSnapshot(restic.backUp(data, "cluster", "db", Duration.ofMinutes(1))
                             .snapshot());
             Files.writeString(data.resolve("rows"), "current");
-            VolumeRestorer restorer = new VolumeRestorer(
+            DataStorages storages = new DataStorages(
                     engine::volumes,
                     () -> new VolumeUsers(engine.containers(), engine.volumes()),
-                    new TaskVolumes(engine::volumes, engine::containers));
+                    new TaskVolumes(engine::volumes, engine::containers),
+                    new ClaimedPaths(root, List::of));
+            SnapshotRestorer restorer = new SnapshotRestorer(() -> storages.of(operation.getVolumes(0)));
 
             assertThatThrownBy(() -> restorer.run(operation.build(), restic, new LateWriter(volume)))
                     .isInstanceOf(IOException.class)

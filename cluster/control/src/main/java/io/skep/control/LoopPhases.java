@@ -8,6 +8,8 @@ import io.skep.control.cluster.RegistryExpiry;
 import io.skep.control.cluster.RootCaRotator;
 import io.skep.control.cluster.shutdown.ShutdownSupervisor;
 import io.skep.control.command.CommandHandler;
+import io.skep.control.command.FailoverImages;
+import io.skep.control.command.OrderedStops;
 import io.skep.control.data.activity.ActivityLeases;
 import io.skep.control.data.activity.ActivitySupervisor;
 import io.skep.control.data.activity.LeaseQueue;
@@ -113,7 +115,7 @@ final class LoopPhases {
     /** Returns the loops that create, place, update and remove tasks. */
     List<Loop> taskLoops() {
         return Stream.of(
-                        safeUpdates(),
+                        deployments(),
                         bookkeeping(),
                         relocation(),
                         failures(),
@@ -135,14 +137,16 @@ final class LoopPhases {
     }
 
     /** Comes first, because it changes services as a command does. */
-    private List<Loop> safeUpdates() {
+    private List<Loop> deployments() {
         CommandHandler commands = commands(List::of);
         return List.of(
                 new StackUpdateSupervisor(state, now, ids, slots, liveness, commands::handleForUpdate, survey -> {
                     binds.surveyed(survey);
                     data.surveyed(survey);
                     pinner.surveyed(survey);
-                }));
+                }),
+                new OrderedStops(state),
+                new FailoverImages(state, commands));
     }
 
     /**

@@ -16,6 +16,11 @@ public record ClusterFeatures(int level) {
         return level >= 7;
     }
 
+    /** Returns whether the leader stops, starts and removes several services as one request. */
+    public boolean changesServicesTogether() {
+        return level >= 8;
+    }
+
     /** Returns whether the managers can keep a removed volume as old data. */
     public boolean setsVolumesAside() {
         return level >= 8;

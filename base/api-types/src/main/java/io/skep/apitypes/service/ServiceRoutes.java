@@ -29,6 +29,15 @@ public final class ServiceRoutes {
     public static final ApiRoute<StateQuery, None, ChangedService> CREATE = stateChange("create");
 
     /**
+     * Starts, stops, takes down or removes several services, or none if one is refused. The leader finishes a stop
+     * without the client. Since 0.6.0, on all managers.
+     */
+    public static final ApiRoute<None, ServiceChange, ServiceChange.Order> CHANGE = ApiRoute.of(
+                    "POST", "/skep/service-changes")
+            .takes(ServiceChange.class)
+            .returns(ServiceChange.Order.class);
+
+    /**
      * Creates a one-off task that lasts as long as the connection. See <a
      * href="../guides/daily-use.md#run-a-command-in-a-new-container">skep run</a>. It needs feature level 6 and the
      * same access as {@code POST /containers/{id}/exec}, and takes over the connection as attach does.

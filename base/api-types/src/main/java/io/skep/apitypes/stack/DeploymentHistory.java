@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param deployments newest first
  * @param copies newest first
  * @param warnings the nodes that could not be asked
+ * @param policy the stack's policy; since 0.6.0
  */
 public record DeploymentHistory(
         long current,
@@ -20,7 +21,27 @@ public record DeploymentHistory(
         @Nullable Long beforeLastEdit,
         List<StackDeployment> deployments,
         List<KeptData> copies,
-        List<String> warnings) {
+        List<String> warnings,
+        @Nullable Policy policy) {
+
+    /**
+     * How a stack is <a href="../reference/deployment-rules.md#the-policy-of-a-stack">deployed</a>.
+     *
+     * @param copiesIfCheap whether the data that is cheap to copy is copied before a new image starts
+     * @param keepsFailed whether a deployment that fails stays, instead of being rolled back
+     * @param pullsFirst whether all new images are pulled before the first change, however long that takes
+     * @param proceedsWhenReady whether services change once their migrations are ready, without a verdict on those
+     * @param servesEarly whether the only task of a service gets requests before its first health check
+     * @param keepsUserStops whether a task with data stays stopped after {@code docker stop}
+     */
+    public record Policy(
+            boolean copiesIfCheap,
+            boolean keepsFailed,
+            boolean pullsFirst,
+            boolean proceedsWhenReady,
+            boolean servesEarly,
+            boolean keepsUserStops) {}
+
     /**
      * Data that a deployment has kept.
      *

@@ -21,11 +21,13 @@ import org.jspecify.annotations.Nullable;
  * @param keepFailed with {@code Plain}: never roll back
  * @param keepFailedServices with {@code Plain}: the services whose failure causes no rollback
  * @param copyIfCheap with {@code Plain}, from feature level 7: before a new image starts, copy the data that is cheap
- *     to copy; implies {@code KeepFailed}
+ *     to copy; implies {@code KeepFailed}, and gives the stack the policy of {@code skep compose}
  * @param copyBeforeImage with {@code CopyIfCheap} and no services: only take the copy, because a one-off task is about
  *     to run this image
  * @param source from feature level 7: the files to store with it, which needs the operator role for the stack; if
  *     omitted, the stack keeps its files
+ * @param followsPolicy with {@code Plain} and without {@code CopyIfCheap}: the stack's policy decides on the copy and
+ *     the rollback; since 0.6.0
  */
 public record DeploymentRequest(
         List<Service> services,
@@ -40,7 +42,8 @@ public record DeploymentRequest(
         @OmitEmpty List<String> keepFailedServices,
         @OmitEmpty boolean copyIfCheap,
         @OmitEmpty String copyBeforeImage,
-        @Nullable SourceUpdate source) {
+        @Nullable SourceUpdate source,
+        @OmitEmpty boolean followsPolicy) {
     /**
      * A service to create or update.
      *

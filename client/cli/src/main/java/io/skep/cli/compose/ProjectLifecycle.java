@@ -3,33 +3,31 @@ package io.skep.cli.compose;
 import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.cli.ps.ListedContainer;
-import io.skep.cli.service.ServiceOrder;
+import io.skep.cli.service.ServiceLifecycle;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.cli.service.TaskProgress;
 import io.skep.cli.service.TaskWaitOptions;
 import io.skep.common.label.SkepLabel;
 import io.skep.compose.deploy.DeployedService;
-import io.skep.http.ApiRequest;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Stops a project's services or takes them down, and sends the other changes of their state. */
 final class ProjectLifecycle {
     private final ComposeSession session;
-    private final ServiceRoutes.StateQuery query;
+    private final @Nullable Integer graceSeconds;
 
     /** @param graceSeconds replaces the services' stop grace period; negative for no limit */
     ProjectLifecycle(ComposeSession session, @Nullable Integer graceSeconds) {
         this.session = session;
-        this.query = new ServiceRoutes.StateQuery(
-                graceSeconds == null ? "" : graceSeconds < 0 ? "999999" : graceSeconds.toString());
+        this.graceSeconds = graceSeconds != null && graceSeconds < 0 ? Integer.valueOf(999_999) : graceSeconds;
     }
 
     /** Stops services, each before those that it depends on. */
     void stop(List<ServiceTarget> services) throws IOException, InterruptedException {
-        end(ServiceRoutes.STOP, "stop", services, name -> TaskProgress.ofStop(session.api(), name));
+        lifecycle().stop(services, stage -> await("stop", stage, name -> TaskProgress.ofStop(session.api(), name)));
     }
 
     void takeDown(List<ServiceTarget> services) throws IOException, InterruptedException {
@@ -42,39 +40,22 @@ final class ProjectLifecycle {
                     .confirmRemoval(
                             services.stream().map(ServiceTarget::service).toList());
         }
-        end(ServiceRoutes.DOWN, "take down", services, name -> TaskProgress.ofDown(session.api(), name));
+        lifecycle()
+                .takeDown(
+                        services, stage -> await("take down", stage, name -> TaskProgress.ofDown(session.api(), name)));
     }
 
-    private void end(
-            ApiRoute<ServiceRoutes.StateQuery, ?, ?> route,
-            String action,
-            List<ServiceTarget> services,
-            TaskWaitOptions.Probe probe)
-            throws IOException, InterruptedException {
-        // A restricted path goes last, or the route of a shorter one would get its requests in the meantime.
-        List<ServiceTarget> deferred = new ArrayList<>();
-        for (List<ServiceTarget> stage : ServiceOrder.stages(services).reversed()) {
-            for (ServiceTarget service : stage) {
-                if (session.dryRun()) {
-                    send(route, action, service);
-                } else if (!session.api()
-                        .sendUnlessWidening(ApiRequest.of(route.at(service.id()).withQuery(query)))) {
-                    deferred.add(service);
-                }
-            }
-            await(stage.stream().filter(service -> !deferred.contains(service)).toList(), probe);
-        }
-        for (ServiceTarget service : deferred) {
-            send(route, action, service);
-            await(List.of(service), probe);
-        }
+    private ServiceLifecycle lifecycle() {
+        return new ServiceLifecycle(session.api(), graceSeconds, session.dryRun());
     }
 
     void send(ApiRoute<ServiceRoutes.StateQuery, ?, ?> route, String action, ServiceTarget service) throws IOException {
         if (session.dryRun()) {
             session.progress("Would " + action + " " + service.name());
         } else {
-            session.api().call(route.at(service.id()).withQuery(query));
+            session.api()
+                    .call(route.at(service.id())
+                            .withQuery(new ServiceRoutes.StateQuery(Objects.toString(graceSeconds, ""))));
         }
     }
 
@@ -99,19 +80,21 @@ final class ProjectLifecycle {
     }
 
     void awaitStopped(List<ServiceTarget> services) throws IOException, InterruptedException {
-        await(services, name -> TaskProgress.ofStop(session.api(), name));
+        if (!session.dryRun()) {
+            await(
+                    "stop",
+                    services.stream().map(ServiceTarget::name).toList(),
+                    name -> TaskProgress.ofStop(session.api(), name));
+        }
     }
 
-    private void await(List<ServiceTarget> services, TaskWaitOptions.Probe probe)
+    /** Waits for the services, or lists them in a dry run. */
+    private void await(String action, List<String> services, TaskWaitOptions.Probe probe)
             throws IOException, InterruptedException {
-        if (!session.dryRun()) {
-            new TaskWaitOptions(0)
-                    .await(
-                            session.terminal(),
-                            session::progress,
-                            services.stream().map(ServiceTarget::name).toList(),
-                            "stopping",
-                            probe);
+        if (session.dryRun()) {
+            services.forEach(service -> session.progress("Would " + action + " " + service));
+        } else {
+            new TaskWaitOptions(0).await(session.terminal(), session::progress, services, "stopping", probe);
         }
     }
 }

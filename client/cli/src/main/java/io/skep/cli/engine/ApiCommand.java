@@ -4,6 +4,7 @@ import io.skep.cli.command.CommandContext;
 import io.skep.cli.command.FormatOption;
 import io.skep.cli.command.TextTable;
 import io.skep.common.json.JsonView;
+import io.skep.compose.deploy.StackApi;
 import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -35,6 +36,11 @@ public abstract class ApiCommand implements Callable<Integer> {
     public final Integer call() throws IOException, InterruptedException {
         run(daemon.api());
         return CommandLine.ExitCode.OK;
+    }
+
+    /** Returns a client of the same daemon for the requests of stacks. */
+    protected final StackApi stackApi() {
+        return new StackApi(daemon::connect);
     }
 
     protected final void print(String line) {

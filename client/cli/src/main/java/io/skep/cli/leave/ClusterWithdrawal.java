@@ -1,13 +1,12 @@
 package io.skep.cli.leave;
 
 import io.skep.apitypes.follow.FollowRoutes;
-import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.apitypes.volume.RemovedData;
 import io.skep.apitypes.volume.StackDataRoutes;
 import io.skep.apitypes.volume.UsedData;
 import io.skep.apitypes.volume.VolumeDetails;
 import io.skep.apitypes.volume.VolumeRoutes;
-import io.skep.cli.service.ServiceOrder;
+import io.skep.cli.service.ServiceLifecycle;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.cli.service.TaskProgress;
 import io.skep.common.json.JsonView;
@@ -30,7 +29,7 @@ record ClusterWithdrawal(StackApi manager, InstantSource clock, ProvisionProgres
     private static final Duration STOP_TIMEOUT = Duration.ofHours(1);
     private static final Duration REMOVAL_TIMEOUT = Duration.ofMinutes(2);
 
-    void takeDown(List<StackReturn> stacks) throws IOException {
+    void takeDown(List<StackReturn> stacks) throws IOException, InterruptedException {
         for (StackReturn stack : stacks) {
             progress.status(stack.stack(), "stopping");
             if (manager.find(FollowRoutes.INSPECT.at(stack.stack())) != null) {
@@ -41,18 +40,15 @@ record ClusterWithdrawal(StackApi manager, InstantSource clock, ProvisionProgres
                 .flatMap(stack -> stack.services().stream())
                 .map(service -> new ServiceTarget(service, null))
                 .toList();
-        for (List<ServiceTarget> stage : ServiceOrder.stages(services).reversed()) {
-            for (ServiceTarget service : stage) {
-                manager.call(ServiceRoutes.DOWN.at(service.id()));
-            }
-            for (ServiceTarget service : stage) {
+        new ServiceLifecycle(manager, null, false).takeDown(services, stage -> {
+            for (String name : stage) {
                 HostTasks.await(
                         STOP_TIMEOUT,
-                        () -> TaskProgress.ofDown(manager, service.name()).outcome() == TaskProgress.Outcome.DONE
+                        () -> TaskProgress.ofDown(manager, name).outcome() == TaskProgress.Outcome.DONE
                                 ? ""
-                                : "service " + service.name() + " has not stopped");
+                                : "service " + name + " has not stopped");
             }
-        }
+        });
     }
 
     /** Returns whether none of the projects' services has been removed. */

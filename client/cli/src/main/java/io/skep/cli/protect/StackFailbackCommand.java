@@ -76,7 +76,7 @@ public final class StackFailbackCommand implements Callable<Integer> {
         if (volumes.isEmpty()) {
             text.out().println("Stack " + stack + " has no periodically copied data that is away from home.");
         } else if (!dryRun) {
-            VolumeTasks.awaitOrWarn(text, daemon, List.of(), takeover.services());
+            VolumeTasks.await(text, daemon, List.of(), takeover.services());
             text.out().println("Stack " + stack + " is back home.");
             new PeriodicProgress(text, daemon).printKept(volumes);
         }

@@ -124,7 +124,7 @@ public final class StackFailoverCommand implements Callable<Integer> {
             progress.awaitTakeover(move.volumes().getFirst(), move.to());
             progress.printKept(move.volumes());
         }
-        VolumeTasks.awaitOrWarn(text, target.daemon(), List.of(), takeover.services());
+        VolumeTasks.await(text, target.daemon(), List.of(), takeover.services());
         text.out()
                 .println("Stack " + stack
                         + " has failed over. When its node is back, take it home with: skep stack failback " + stack);

@@ -195,7 +195,7 @@ public final class StackProtectCommand implements Callable<Integer> {
         }
         ResponseText.printWarnings(text, undecided(last));
         if (restarts) {
-            VolumeTasks.awaitOrWarn(
+            VolumeTasks.await(
                     text,
                     target.daemon(),
                     last.data().stream().map(ProtectionDetails.Data::name).toList());

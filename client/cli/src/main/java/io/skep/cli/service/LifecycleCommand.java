@@ -1,20 +1,20 @@
 package io.skep.cli.service;
 
-import io.skep.apitypes.ApiRoute;
 import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.apitypes.service.ServiceRoutes.StateQuery;
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.ApiCommand;
+import io.skep.cli.engine.JsonFields;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -123,33 +123,40 @@ public abstract class LifecycleCommand extends ApiCommand {
         return names.isEmpty();
     }
 
-    /** Sends the action for each service in order, and waits for all. */
-    final void apply(
-            ApiClient api,
-            ApiRoute<StateQuery, ?, ?> route,
-            String action,
-            @Nullable Integer timeout,
-            List<ServiceTarget> services)
+    final ServiceLifecycle lifecycle(ApiClient api, @Nullable Integer timeout) {
+        return new ServiceLifecycle(api, timeout, dryRun);
+    }
+
+    /** Waits for the services, or lists them in a dry run. */
+    final void await(String action, String activity, List<String> services, TaskWaitOptions.Probe probe)
             throws IOException, InterruptedException {
         if (dryRun) {
-            services.forEach(service -> print("Would " + action + " " + service.name()));
-            return;
-        }
-        Set<String> earlier = new HashSet<>();
-        for (ServiceTarget service : services) {
-            earlier.addAll(TaskProgress.taskIds(api, service.name()));
-            api.call(route.at(service.name()).withQuery(new StateQuery(timeout == null ? "" : timeout.toString())));
-        }
-        List<String> changed = services.stream().map(ServiceTarget::name).toList();
-        if (action.equals("stop")) {
-            wait.await(terminal, changed, "stopping", name -> TaskProgress.ofStop(api, name));
+            services.forEach(service -> print("Would " + action + " " + service));
         } else {
-            wait.await(
-                    terminal,
-                    changed,
-                    action + "ing",
-                    name -> TaskProgress.ofStart(api, name, earlier, action.equals("start")));
+            wait.await(terminal, services, activity, probe);
         }
+    }
+
+    /** Waits for the verdict on services that run. */
+    final void awaitVerdict(ApiClient api, List<String> services) throws IOException, InterruptedException {
+        if (!dryRun && !wait.isDetached()) {
+            new StartVerdict(api, terminal.clock())
+                    .await(services)
+                    .forEach(warning -> terminal.err().println("WARNING: " + JsonFields.printable(warning)));
+        }
+    }
+
+    final void restart(ApiClient api, @Nullable Integer timeout, List<ServiceTarget> services)
+            throws IOException, InterruptedException {
+        Set<String> earlier = TaskProgress.taskIds(api, services);
+        for (ServiceTarget service : dryRun ? List.<ServiceTarget>of() : services) {
+            api.call(ServiceRoutes.RESTART.at(service.name()).withQuery(new StateQuery(Objects.toString(timeout, ""))));
+        }
+        await(
+                "restart",
+                "restarting",
+                services.stream().map(ServiceTarget::name).toList(),
+                name -> TaskProgress.ofStart(api, name, earlier, false));
     }
 
     @Command(
@@ -172,15 +179,10 @@ public abstract class LifecycleCommand extends ApiCommand {
         void change(ApiClient api, List<ServiceTarget> selected, List<ServiceTarget> all)
                 throws IOException, InterruptedException {
             noteDifferences(api, selected);
-            // The leader holds each task until its dependencies are up.
-            apply(
-                    api,
-                    ServiceRoutes.START,
-                    "start",
-                    null,
-                    ServiceOrder.stages(ServiceOrder.withStoppedDependencies(selected, all)).stream()
-                            .flatMap(List::stream)
-                            .toList());
+            Set<String> earlier = TaskProgress.taskIds(api, ServiceOrder.withStoppedDependencies(selected, all));
+            List<String> started = lifecycle(api, null).start(selected, all);
+            await("start", "starting", started, name -> TaskProgress.ofStart(api, name, earlier, true));
+            awaitVerdict(api, started);
         }
     }
 
@@ -221,9 +223,8 @@ public abstract class LifecycleCommand extends ApiCommand {
                                     + other.name());
                 }
             }
-            for (List<ServiceTarget> stage : ServiceOrder.stages(selected).reversed()) {
-                apply(api, ServiceRoutes.STOP, "stop", timeout, stage);
-            }
+            lifecycle(api, timeout)
+                    .stop(selected, stage -> await("stop", "stopping", stage, name -> TaskProgress.ofStop(api, name)));
         }
     }
 
@@ -260,7 +261,7 @@ public abstract class LifecycleCommand extends ApiCommand {
             noteDifferences(api, services);
             for (List<ServiceTarget> stage : ServiceOrder.stages(
                     noDependencies ? services : ServiceOrder.withStoppedDependencies(services, all))) {
-                apply(api, ServiceRoutes.RESTART, "restart", timeout, stage);
+                restart(api, timeout, stage);
             }
         }
     }

@@ -5,9 +5,14 @@ import io.skep.cli.engine.ApiCommand;
 import io.skep.cli.engine.ApiObjects;
 import io.skep.cli.stack.StackOutput;
 import io.skep.common.json.JsonView;
+import io.skep.compose.deploy.DeployFailedException;
 import io.skep.compose.deploy.DiffRedactor;
 import io.skep.compose.deploy.SpecDiff;
+import io.skep.compose.deploy.StackApi;
 import io.skep.compose.deploy.StackChange;
+import io.skep.compose.deploy.StackDeployer;
+import io.skep.compose.deploy.StackPlan;
+import io.skep.compose.legacy.ClientSideEngine;
 import io.skep.http.ApiClient;
 import io.skep.http.JsonText;
 import java.io.IOException;
@@ -66,7 +71,7 @@ abstract class ServiceChangeCommand extends ApiCommand {
             return;
         }
         boolean rollback = change == null;
-        Set<String> earlier = TaskProgress.taskIds(api, target.name());
+        Set<String> earlier = TaskProgress.taskIds(api, List.of(target));
         List<String> warnings = ApiObjects.update(
                         api,
                         ApiObjects.path("service", target.name()),
@@ -80,5 +85,27 @@ abstract class ServiceChangeCommand extends ApiCommand {
                 List.of(target.name()),
                 rollback ? "rolling back" : "updating",
                 name -> TaskProgress.ofStart(api, name, earlier, rollback));
+    }
+
+    /** Sends the change as a deployment by the stack's policy, unless the managers are too old to take it. */
+    final void deploy(ApiClient api, ServiceTarget target, String registryAuth, ApiObjects.SpecChange change)
+            throws IOException, InterruptedException {
+        try (StackApi stacks = stackApi()) {
+            if (dryRun || !stacks.features().allDeployments()) {
+                submit(api, target, registryAuth, change);
+                return;
+            }
+            JsonView service = api.get(ApiObjects.path("service", target.name()));
+            StackOutput output = new StackOutput(terminal);
+            try {
+                new StackDeployer(stacks, new ClientSideEngine(stacks, output::print), output::print)
+                        .deploy(
+                                StackPlan.ofService(service, change.apply(service), registryAuth),
+                                new StackDeployer.Submission(StackDeployer.Kind.BY_POLICY),
+                                wait.forDeployment(terminal, output::print));
+            } catch (DeployFailedException e) {
+                throw output.explain(e);
+            }
+        }
     }
 }

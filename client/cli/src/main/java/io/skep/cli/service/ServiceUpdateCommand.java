@@ -51,6 +51,14 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
     @Option(names = "--force", description = "Replace the tasks even if nothing has changed")
     private boolean force;
 
+    @Option(
+            names = "--deploy",
+            description = "Make the change as a deployment, with the copy and rollback of the stack's policy")
+    private boolean deploy;
+
+    @Option(names = "--publish-rm", paramLabel = "PORT", description = "TCP port of the container to stop publishing")
+    private List<Long> removedPorts = new ArrayList<>();
+
     @Option(names = "--label-add", paramLabel = "KEY=VALUE", description = "Service label to set")
     private List<String> addedLabels = new ArrayList<>();
 
@@ -120,7 +128,12 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
                                 image != null ? image : target.service().text("Spec", TASK, "ContainerSpec", "Image"))
                 : "";
         ServiceImage resolved = image == null ? null : resolveImage(api, image, auth);
-        submit(api, target, auth, service -> changed(service, resolved));
+        ApiObjects.SpecChange change = service -> changed(service, resolved);
+        if (deploy) {
+            deploy(api, target, auth, change);
+        } else {
+            submit(api, target, auth, change);
+        }
     }
 
     private ServiceImage resolveImage(ApiClient api, String reference, String auth) throws IOException {
@@ -150,6 +163,9 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
         }
         if (!removedResources.isEmpty()) {
             set(spec, resources(task), TASK, "Resources", "Reservations", "GenericResources");
+        }
+        if (!removedPorts.isEmpty()) {
+            set(spec, ports(service), "EndpointSpec", "Ports");
         }
         if (updateDelay != null && !service.has("Spec", "UpdateConfig")) {
             set(spec, 1, "UpdateConfig", "Parallelism");
@@ -187,6 +203,14 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
         return task.list("Resources", "Reservations", "GenericResources").stream()
                 .filter(resource -> resource.members().values().stream()
                         .noneMatch(each -> removedResources.contains(each.text("Kind"))))
+                .map(JsonView::fields)
+                .toList();
+    }
+
+    private List<?> ports(JsonView service) {
+        return service.list("Spec", "EndpointSpec", "Ports").stream()
+                .filter(port ->
+                        !port.text("Protocol").equals("tcp") || !removedPorts.contains(port.number("TargetPort")))
                 .map(JsonView::fields)
                 .toList();
     }

@@ -1,10 +1,8 @@
 package io.skep.cli.service;
 
-import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.cli.command.CommandContext;
 import io.skep.http.ApiClient;
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -15,23 +13,16 @@ public final class StoppedDependencies {
     /** Returns when they run. */
     public static void start(CommandContext terminal, ApiClient api, ServiceResolver resolver, ServiceTarget dependent)
             throws IOException, InterruptedException {
-        ServiceTarget service = new ServiceTarget(dependent.service(), null);
-        List<String> names =
-                ServiceOrder.stages(ServiceOrder.withStoppedDependencies(List.of(service), resolver.services()))
-                        .stream()
-                        .flatMap(List::stream)
-                        .map(ServiceTarget::name)
-                        .filter(name -> !name.equals(service.name()))
-                        .toList();
-        if (names.isEmpty()) {
-            return;
+        List<ServiceTarget> stopped = ServiceOrder.withStoppedDependencies(
+                        List.of(new ServiceTarget(dependent.service(), null)), resolver.services())
+                .stream()
+                .filter(service -> !service.name().equals(dependent.name()))
+                .toList();
+        if (!stopped.isEmpty()) {
+            Set<String> earlier = TaskProgress.taskIds(api, stopped);
+            List<String> names = new ServiceLifecycle(api, null, false).start(stopped, stopped);
+            new TaskWaitOptions()
+                    .await(terminal, names, "starting", name -> TaskProgress.ofStart(api, name, earlier, true));
         }
-        Set<String> earlier = new HashSet<>();
-        for (String name : names) {
-            earlier.addAll(TaskProgress.taskIds(api, name));
-            api.call(ServiceRoutes.START.at(name));
-        }
-        new TaskWaitOptions()
-                .await(terminal, names, "starting", name -> TaskProgress.ofStart(api, name, earlier, true));
     }
 }

@@ -8,11 +8,11 @@ import io.skep.http.ApiRequest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** How far the tasks of a service or node have followed a change. */
@@ -63,9 +63,13 @@ public record TaskProgress(Outcome outcome, String text) {
                         Outcome.DONE, result + ", but a node that is down has not confirmed it for " + count);
     }
 
-    /** Returns the IDs of a service's tasks, before a change. */
-    static Set<String> taskIds(ApiClient api, String name) throws IOException {
-        return tasks(api, "service", name).stream().map(task -> task.text("ID")).collect(Collectors.toSet());
+    /** Returns the IDs of the services' tasks, before a change. */
+    static Set<String> taskIds(ApiClient api, List<ServiceTarget> services) throws IOException {
+        Set<String> ids = new HashSet<>();
+        for (ServiceTarget service : services) {
+            tasks(api, "service", service.name()).forEach(task -> ids.add(task.text("ID")));
+        }
+        return ids;
     }
 
     /**
@@ -166,7 +170,7 @@ public record TaskProgress(Outcome outcome, String text) {
         return task.text("DesiredState").matches("ready|running|complete");
     }
 
-    private static boolean hasFailed(JsonView task) {
+    static boolean hasFailed(JsonView task) {
         return state(task).matches("failed|rejected");
     }
 }

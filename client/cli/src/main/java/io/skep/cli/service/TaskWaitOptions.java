@@ -2,6 +2,7 @@ package io.skep.cli.service;
 
 import io.skep.cli.command.CommandContext;
 import io.skep.cli.engine.JsonFields;
+import io.skep.compose.deploy.StackDeployer;
 import io.skep.http.PollLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,6 +44,16 @@ public final class TaskWaitOptions {
     @FunctionalInterface
     public interface Probe {
         TaskProgress read(String name) throws IOException;
+    }
+
+    boolean isDetached() {
+        return detach;
+    }
+
+    /** Returns the same wait for a deployment, whose verdict the timeout limits too. */
+    StackDeployer.Waiting forDeployment(CommandContext terminal, Consumer<String> lines) {
+        Duration timeout = timeoutSeconds <= 0 ? Duration.ofDays(1) : Duration.ofSeconds(timeoutSeconds);
+        return new StackDeployer.Waiting(detach, true, timeout, terminal.clock(), lines);
     }
 
     /**

@@ -88,7 +88,10 @@ final class StackDeployCommand implements Callable<Integer> {
                     detach, !noRollback, wait.timeout(), terminal.clock(), wait.progress(output));
             try {
                 new StackDeployer(api, new ClientSideEngine(api, output::print), output::print)
-                        .deploy(plan, new StackDeployer.Submission(safe, "", ""), waiting);
+                        .deploy(
+                                plan,
+                                new StackDeployer.Submission(safe ? StackDeployer.Kind.SAFE : StackDeployer.Kind.PLAIN),
+                                waiting);
             } catch (SafeUpdateFailedException e) {
                 throw output.explain(e);
             } catch (DeployFailedException e) {

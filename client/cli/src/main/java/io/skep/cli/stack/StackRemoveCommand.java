@@ -77,6 +77,9 @@ final class StackRemoveCommand implements Callable<Integer> {
             description = "Longest time to wait for a stack's tasks (default: 5m)")
     private Duration timeout = Duration.ofMinutes(5);
 
+    @Option(names = "--dry-run", description = "Only list what it would remove")
+    private boolean dryRun;
+
     StackRemoveCommand(CommandContext terminal) {
         this.terminal = terminal;
         this.output = new StackOutput(terminal);
@@ -99,6 +102,10 @@ final class StackRemoveCommand implements Callable<Integer> {
                 return 0;
             }
             for (String name : names) {
+                if (dryRun) {
+                    removal.preview(name);
+                    continue;
+                }
                 Set<String> volumes = removal.remove(name, timeout);
                 output.print(
                         volumes.isEmpty()
@@ -136,6 +143,12 @@ final class StackRemoveCommand implements Callable<Integer> {
                     + " data; nothing was changed. To delete them for good, run: " + deletion);
         }
         list(volumes, keepsData);
+        if (dryRun) {
+            for (String name : deployed) {
+                removal.preview(name);
+            }
+            return;
+        }
         if (!confirmed && !volumes.deleted().isEmpty()) {
             Confirmation.require(terminal, "nothing was changed");
         }

@@ -133,7 +133,7 @@ final class VolumeMoveCommand implements Callable<Integer> {
                     .map(JsonFields::printable)
                     .forEach(each -> terminal.out().println("  skep volume rm " + each + " --node " + source));
         }
-        VolumeTasks.awaitOrWarn(terminal, daemon, move.volumes());
+        VolumeTasks.await(terminal, daemon, move.volumes());
         return CommandLine.ExitCode.OK;
     }
 }

@@ -62,7 +62,7 @@ final class VolumeRepairCommand implements Callable<Integer> {
                     + advice(repair));
         }
         terminal.out().println("Volume " + name + ": " + printable(repair.result()) + ".");
-        VolumeTasks.awaitOrWarn(terminal, daemon, List.of(name));
+        VolumeTasks.await(terminal, daemon, List.of(name));
         return CommandLine.ExitCode.OK;
     }
 

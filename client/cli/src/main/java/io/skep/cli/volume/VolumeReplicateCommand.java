@@ -144,7 +144,7 @@ final class VolumeReplicateCommand implements Callable<Integer> {
         if (!failures.isEmpty()) {
             throw new IOException(String.join("\n", failures) + "\nThe cluster keeps trying; see skep status.");
         }
-        VolumeTasks.awaitOrWarn(terminal, daemon, volumes);
+        VolumeTasks.await(terminal, daemon, volumes);
         return CommandLine.ExitCode.OK;
     }
 

@@ -97,7 +97,7 @@ final class VolumeRestoreCommand implements Callable<Integer> {
                 response.warnings().stream()
                         .filter(warning -> !shown.contains(warning))
                         .toList());
-        VolumeTasks.awaitOrWarn(terminal, daemon, List.of(name));
+        VolumeTasks.await(terminal, daemon, List.of(name));
         return CommandLine.ExitCode.OK;
     }
 

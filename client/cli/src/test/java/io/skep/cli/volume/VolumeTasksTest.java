@@ -2,11 +2,13 @@ package io.skep.cli.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.apitypes.cluster.ClusterRoutes;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -21,7 +23,7 @@ class VolumeTasksTest {
 
     private Instant now = Instant.EPOCH;
 
-    private List<String> await(int secondsPerPoll, String... polls) throws InterruptedException {
+    private List<String> await(int secondsPerPoll, String... polls) throws IOException, InterruptedException {
         statuses.addAll(List.of(polls));
         ApiClient api =
                 new ApiClient(
@@ -35,6 +37,10 @@ class VolumeTasksTest {
                         if (request.path().equals("/skep/volumes/data")) {
                             return new JsonView(Map.of("Services", List.of("db")));
                         }
+                        if (request.path().equals(ClusterRoutes.FEATURES.at().uri())) {
+                            // Too old for a verdict, which the end-to-end tests cover.
+                            return JsonView.read("{\"Level\": 5}".getBytes(StandardCharsets.UTF_8));
+                        }
                         if (statuses.isEmpty()) {
                             throw new IOException("no leader");
                         }
@@ -43,31 +49,31 @@ class VolumeTasksTest {
                         return new JsonView(List.of(Map.of("Status", Map.of("State", status[0], "Err", status[1]))));
                     }
                 };
-        return new VolumeTasks(api, () -> now).await(List.of("data"), List.of());
+        return VolumeTasks.await(api, () -> now, List.of("data"), List.of());
     }
 
     @Test
-    void waitsUntilTheTaskRuns() throws InterruptedException {
+    void waitsUntilTheTaskRuns() throws IOException, InterruptedException {
         assertThat(await(4, "pending:volume data is held", "preparing:", "running:"))
                 .isEmpty();
         assertThat(statuses).isEmpty();
     }
 
     @Test
-    void givesUpEarlyOnATaskThatNoNodeCanRun() throws InterruptedException {
+    void givesUpEarlyOnATaskThatNoNodeCanRun() throws IOException, InterruptedException {
         assertThat(await(4, "pending:no suitable node", "pending:no suitable node"))
                 .containsExactly(
                         "a task of service db is not running yet, but pending (no suitable node); see: skep why db");
     }
 
     @Test
-    void givesUpOnASlowStartAfterAMinute() throws InterruptedException {
+    void givesUpOnASlowStartAfterAMinute() throws IOException, InterruptedException {
         assertThat(await(40, "starting:", "starting:"))
                 .containsExactly("a task of service db is not running yet, but starting; see: skep why db");
     }
 
     @Test
-    void aFailedRequestIsOnlyAWarning() throws InterruptedException {
+    void aFailedRequestIsOnlyAWarning() throws IOException, InterruptedException {
         assertThat(await(1)).containsExactly("the data is in place, but waiting for its tasks failed: no leader");
     }
 }

@@ -100,7 +100,10 @@ final class CommitDeployment {
             // A commit that leaves this stack alone must not fail because a service happens to be down.
             deployer.deploy(
                     plan.keepingStates(),
-                    new StackDeployer.Submission(request.safe(), request.toString(), request.id()),
+                    new StackDeployer.Submission(
+                            request.safe() ? StackDeployer.Kind.SAFE : StackDeployer.Kind.PLAIN,
+                            request.toString(),
+                            request.id()),
                     waiting(request.safe() && !changed));
         } catch (DeployFailedException e) {
             // A plain deployment does not pull first.

@@ -138,11 +138,11 @@ public final class ComposeDeployer {
         submitting = plan.changesServices();
         StartWatch limits = start;
         if (limits == null) {
-            deployer.deploy(left, new StackDeployer.Submission(false, "", ""), waiting);
+            deployer.deploy(left, new StackDeployer.Submission(StackDeployer.Kind.PLAIN), waiting);
         } else {
             deployer.deploy(
                     left,
-                    StackDeployer.Submission.forCompose(),
+                    new StackDeployer.Submission(StackDeployer.Kind.COMPOSE),
                     waiting,
                     features,
                     watch -> awaitApplied(watch, limits));
@@ -161,7 +161,7 @@ public final class ComposeDeployer {
         Duration limit = Objects.requireNonNullElse(timeout, StackDeployer.TIMEOUT_DEFAULT);
         deployer.deploy(
                 plan,
-                new StackDeployer.Submission(true, "", ""),
+                new StackDeployer.Submission(StackDeployer.Kind.SAFE),
                 new StackDeployer.Waiting(false, true, limit, waiting.clock(), this::status));
     }
 

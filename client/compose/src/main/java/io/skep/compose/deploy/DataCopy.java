@@ -41,7 +41,8 @@ public final class DataCopy {
                 List.of(),
                 true,
                 image,
-                null);
+                null,
+                false);
         try {
             String id =
                     api.call(DeploymentRoutes.START.at(stack).withBody(request)).id();

@@ -75,9 +75,10 @@ public final class LeaderDeployment {
                         .filter(step -> plain && step.keepsFailedUpdate())
                         .map(ServiceStep::name)
                         .toList(),
-                submission.copyIfCheap(),
+                submission.kind() == StackDeployer.Kind.COMPOSE,
                 "",
-                plan.source() == null ? null : plan.source().update());
+                plan.source() == null ? null : plan.source().update(),
+                submission.kind() == StackDeployer.Kind.BY_POLICY);
         return api.call(DeploymentRoutes.START.at(plan.name()).withBody(request));
     }
 

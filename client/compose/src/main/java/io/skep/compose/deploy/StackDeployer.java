@@ -37,24 +37,31 @@ public final class StackDeployer {
         }
     }
 
+    /** The kinds of deployment. All but the last state their copy and rollback themselves. */
+    public enum Kind {
+        /** Copies no data, and is rolled back if it fails, unless {@link Waiting#rollback} forbids that. */
+        PLAIN,
+        /** Stops the stack and copies its data, which a failure restores. */
+        SAFE,
+        /** Gives the stack the policy of {@code skep compose}, and follows that. */
+        COMPOSE,
+        /** Follows the policy that the stack has. */
+        BY_POLICY
+    }
+
     /**
      * What to submit besides the changes.
      *
-     * @param safe whether to copy the data first
      * @param origin completes "the update to"; may be empty
      * @param key identifies the deployment for {@link #resume}; may be empty
-     * @param copyIfCheap see {@link #forCompose}
      */
-    public record Submission(boolean safe, String origin, String key, boolean copyIfCheap) {
-        public Submission(boolean safe, String origin, String key) {
-            this(safe, origin, key, false);
+    public record Submission(Kind kind, String origin, String key) {
+        public Submission(Kind kind) {
+            this(kind, "", "");
         }
 
-        /**
-         * A plain deployment that copies the data before a new image starts if that is cheap, and stays if it fails.
-         */
-        public static Submission forCompose() {
-            return new Submission(false, "", "", true);
+        public boolean safe() {
+            return kind == Kind.SAFE;
         }
     }
 
@@ -69,12 +76,12 @@ public final class StackDeployer {
         this.progress = progress;
     }
 
-    /** Submits a plain deployment, and waits only for its migrations. */
+    /** Submits a deployment by the stack's policy, and waits only for its migrations. */
     public void apply(StackPlan plan) throws IOException {
         try {
             deploy(
                     plan,
-                    new Submission(false, "", ""),
+                    new Submission(Kind.BY_POLICY),
                     new Waiting(true, true, TIMEOUT_DEFAULT, InstantSource.system(), _ -> {}));
         } catch (DeployFailedException e) {
             throw new IOException(e.withCauses(), e);

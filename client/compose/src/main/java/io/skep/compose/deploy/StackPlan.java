@@ -4,8 +4,11 @@ import io.skep.apitypes.service.RunState;
 import io.skep.apitypes.stack.ExposureChange;
 import io.skep.apitypes.stack.SourceUpdate;
 import io.skep.common.json.JsonView;
+import io.skep.common.label.StackLabels;
 import io.skep.compose.spec.StackModel;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -99,6 +102,30 @@ public record StackPlan(
         public boolean keepsFailedUpdate() {
             return new JsonView(spec).text("UpdateConfig", "FailureAction").matches("pause|continue");
         }
+    }
+
+    /** Returns the plan that gives one deployed service another spec, which has the IDs of its secrets and configs. */
+    public static StackPlan ofService(JsonView service, Map<String, ?> spec, String registryAuth) {
+        String name = service.text("Spec", "Name");
+        String stack = service.text("Spec", "Labels", StackLabels.NAMESPACE);
+        ServiceStep step = new ServiceStep(
+                service.text("ID"),
+                new LinkedHashMap<>(spec),
+                registryAuth,
+                new StackChange("service", name, StackChange.Action.UPDATE),
+                RunState.of(service));
+        return new StackPlan(
+                        stack.isEmpty() ? "service:" + name : stack,
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(step),
+                        new FileUploads(stack, List.of(), InstantSource.system()),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        null)
+                .keepingStates();
     }
 
     /** Returns the plan with the state that each service has afterwards. */

@@ -1,5 +1,7 @@
 package io.skep.compose.deploy;
 
+import io.skep.apitypes.service.ServiceChange;
+import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.common.json.JsonView;
 import io.skep.common.label.SkepLabel;
 import io.skep.http.ApiRequest;
@@ -44,7 +46,7 @@ public final class StackRemoval {
         }
         api.confirmRemoval(services);
         List<String> errors = new ArrayList<>();
-        remove("service", services, errors);
+        removeServices(services, errors);
         if (errors.isEmpty()) {
             remove("secret", secrets, errors);
             remove("config", configs, errors);
@@ -56,6 +58,52 @@ public final class StackRemoval {
                     + "; repeat the command once that is resolved");
         }
         return volumes(services);
+    }
+
+    /** Checks a removal, and names what it would remove. */
+    public void preview(String stack) throws IOException {
+        if (!exists(stack)) {
+            throw notFound(stack);
+        }
+        List<JsonView> services = api.list("services", stack);
+        if (api.features().changesServicesTogether()) {
+            submit(services, true);
+        }
+        for (String kind : List.of("service", "secret", "config", "network")) {
+            (kind.equals("network") ? networks(stack) : api.list(kind + "s", stack))
+                    .stream()
+                            .map(StackRemoval::name)
+                            .sorted()
+                            .forEach(name -> progress.accept("Would remove " + kind + " " + name));
+        }
+    }
+
+    private void removeServices(List<JsonView> services, List<String> errors) throws IOException {
+        if (!api.features().changesServicesTogether()) {
+            remove("service", services, errors);
+            return;
+        }
+        services.forEach(service -> progress.accept("Removing service " + name(service)));
+        try {
+            submit(services, false);
+        } catch (ApiStatusException e) {
+            if (e.status() == 404) {
+                // Another client has just removed one of them.
+                remove("service", services, errors);
+            } else {
+                errors.add(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    private void submit(List<JsonView> services, boolean dryRun) throws IOException {
+        List<String> ids = services.stream().map(service -> service.text("ID")).toList();
+        var _ = api.call(
+                ServiceRoutes.CHANGE.at().withBody(new ServiceChange(ids, ServiceChange.Action.REMOVE, null, dryRun)));
+    }
+
+    private static String name(JsonView object) {
+        return object.has("Spec") ? object.text("Spec", "Name") : object.text("Name");
     }
 
     /** Returns whether a stack has any object other than volumes. */
@@ -83,7 +131,7 @@ public final class StackRemoval {
         List<String> deferred = new ArrayList<>();
         for (JsonView object : objects) {
             boolean network = kind.equals("network");
-            String name = network ? object.text("Name") : object.text("Spec", "Name");
+            String name = name(object);
             progress.accept("Removing " + kind + " " + name);
             String path = "/" + kind + "s/" + object.text(network ? "Id" : "ID");
             try {

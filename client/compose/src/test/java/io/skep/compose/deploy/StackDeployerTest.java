@@ -105,7 +105,10 @@ class StackDeployerTest {
         DeployOptions options = new DeployOptions(true, Resolve.NEVER, RegistryLogins.NONE);
         StackPlan plan = new StackPlanner(api, stack, options, diagnostics).plan(Map.of());
         daemon.changes().clear();
-        deployer.deploy(plan, new Submission(safe, "commit abc", "key1"), waiting(detach));
+        deployer.deploy(
+                plan,
+                new Submission(safe ? StackDeployer.Kind.SAFE : StackDeployer.Kind.PLAIN, "commit abc", "key1"),
+                waiting(detach));
     }
 
     private List<String> changesAfterSubmission() {
@@ -309,7 +312,7 @@ class StackDeployerTest {
         deployer.deploy(
                 new StackPlan(
                         "app", List.of(), List.of(), List.of(), List.of(), none, List.of(), List.of(), List.of(), null),
-                new Submission(true, "", ""),
+                new Submission(StackDeployer.Kind.SAFE),
                 waiting(true));
 
         assertThat(daemon.changes()).isEmpty();

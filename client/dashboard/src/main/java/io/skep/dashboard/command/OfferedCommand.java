@@ -16,7 +16,7 @@ public enum OfferedCommand {
             Scope.SERVICE,
             Preview.PLAN,
             1,
-            "--image= --force --detach --label-add= --label-rm= --constraint-add= --constraint-rm="
+            "--image= --force --detach --deploy --publish-rm= --label-add= --label-rm= --constraint-add= --constraint-rm="
                     + " --replicas-max-per-node= --limit-memory= --reserve-memory= --reserve-cpu="
                     + " --generic-resource-rm= --restart-condition= --health-start-period= --update-delay="),
     SERVICE_ROLLBACK("Roll back", Scope.SERVICE, Preview.PLAN, 1, ""),
@@ -25,6 +25,7 @@ public enum OfferedCommand {
     UPDATE_LS("Check for newer images", Scope.CLUSTER, Preview.HELP, 0, "--check"),
     JOB_RUN("Run", Scope.SERVICE, Preview.HELP, 1, "--replace"),
     STACK_ROLLBACK("Roll back", Scope.STACK, Preview.PLAN, 1, "--to= --data --abandon"),
+    STACK_RM("Remove", Scope.STACK, Preview.PLAN, 1, ""),
     STACK_SYNC("Sync", Scope.STACK, Preview.HELP, 1, "--force"),
     STACK_PROTECT("Protect", Scope.CLUSTER, Preview.ESTIMATE, 1, "--method= --every= --accept-loss= --standby= --off"),
     STACK_FAILOVER("Fail over", Scope.CLUSTER, Preview.PLAN, 1, "--node-is-off"),

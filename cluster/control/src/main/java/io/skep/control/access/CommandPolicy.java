@@ -14,6 +14,7 @@ import io.skep.wire.ActivityLease;
 import io.skep.wire.Annotations;
 import io.skep.wire.ChangeActivity;
 import io.skep.wire.ChangeOneOffTask;
+import io.skep.wire.ChangeServices;
 import io.skep.wire.Command;
 import io.skep.wire.NetworkSpec;
 import io.skep.wire.RegistryImage;
@@ -27,6 +28,7 @@ import io.skep.wire.UpdateRegistry;
 import io.skep.wire.UpdateServiceRequest;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +90,7 @@ public final class CommandPolicy {
             case REMOVE_SERVICE ->
                 checkExisting(Kind.SERVICE, command.getRemoveService().getServiceId(), this::annotations);
             case CHANGE_SERVICE_STATE -> run(command.getChangeServiceState().getServiceId());
+            case CHANGE_SERVICES -> change(command.getChangeServices());
             case RUN_JOB -> run(command.getRunJob().getServiceId());
             case CREATE_SECRET -> create(command.getCreateSecret().getSpec());
             case UPDATE_SECRET ->
@@ -285,6 +288,16 @@ public final class CommandPolicy {
         return outside != null || job == null
                 ? outside
                 : deniedSpec("service", annotations(job), limits.denial(job.getSpec(), job));
+    }
+
+    private @Nullable Denial change(ChangeServices change) {
+        return change.getServiceIdsList().stream()
+                .flatMap(id -> Stream.ofNullable(
+                        change.getAction() == ChangeServices.Action.REMOVE
+                                ? checkExisting(Kind.SERVICE, id, this::annotations)
+                                : run(id)))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Returns why an object with this name and these labels may not be created, or null. */

@@ -131,6 +131,8 @@ public final class CommandHandler {
                         transaction, command, () -> services.update(transaction, now, command.getUpdateService()));
             case REMOVE_SERVICE -> services.remove(transaction, command.getRemoveService());
             case CHANGE_SERVICE_STATE -> ServiceStateCommands.change(transaction, now, command.getChangeServiceState());
+            case CHANGE_SERVICES ->
+                ServiceGroupCommands.change(transaction, now, command, single -> handle(transaction, now, single));
             case RUN_JOB -> JobCommands.run(transaction, now, command.getRunJob());
             case UPDATE_NODE -> nodes.update(transaction, command.getUpdateNode());
             case REMOVE_NODE -> nodes.remove(transaction, now, command.getRemoveNode());

@@ -8,6 +8,7 @@ import io.skep.control.data.mount.NamedMount;
 import io.skep.control.deployment.image.ImageUpdatePolicy;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.HostOptionLabel;
 import io.skep.control.model.HostOptionResolver;
 import io.skep.control.model.NodeCapabilities;
@@ -23,6 +24,7 @@ import io.skep.store.Transaction;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.CAConfig;
 import io.skep.wire.ChangeServiceState;
+import io.skep.wire.ChangeServices;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.ChannelSettings;
 import io.skep.wire.Cluster;
@@ -168,6 +170,7 @@ public final class FeatureGate {
             case UPDATE_BACKUPS -> of(command.getUpdateBackups());
             case MOVE_VOLUME -> new Feature("moving volumes", FeatureLevel.VOLUMES);
             case CHANGE_SERVICE_STATE -> of(command.getChangeServiceState());
+            case CHANGE_SERVICES -> of(command.getChangeServices());
             case CHANGE_ONE_OFF_TASK ->
                 command.getChangeOneOffTask().getCreate().hasVariant()
                         ? new Feature("running a command with another spec", FeatureLevel.DATA_ACTIVITIES)
@@ -299,11 +302,20 @@ public final class FeatureGate {
         };
     }
 
+    private static @Nullable Feature of(ChangeServices change) {
+        ChangeServiceState.Builder single = ChangeServiceState.newBuilder();
+        return switch (change.getAction()) {
+            case START, STOP, UNRECOGNIZED -> of(single.build());
+            case DOWN -> of(single.setAction(ChangeServiceState.Action.DOWN).build());
+            case REMOVE -> null;
+        };
+    }
+
     private static Feature of(ChangeStackUpdate change) {
         if (change.getStart().getStatesCount() > 0) {
             return new Feature("a deployment that starts or stops services", FeatureLevel.DATA_ACTIVITIES);
         }
-        if (change.getStart().getCopyIfCheap()) {
+        if (DeploymentPolicies.requested(change.getStart()).getCopiesIfCheap()) {
             return new Feature("a deployment by skep compose", FeatureLevel.DATA_ACTIVITIES);
         } else if (change.hasPutSource() || change.getStart().hasSource()) {
             return new Feature("storing the files of a stack", FeatureLevel.DATA_ACTIVITIES);

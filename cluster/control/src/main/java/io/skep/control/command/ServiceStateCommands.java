@@ -26,7 +26,8 @@ final class ServiceStateCommands {
     private ServiceStateCommands() {}
 
     static CommandResult change(Transaction transaction, Instant now, ChangeServiceState request) {
-        Service service = Lookups.require(transaction.state(), Kind.SERVICE, request.getServiceId());
+        Service stored = Lookups.require(transaction.state(), Kind.SERVICE, request.getServiceId());
+        Service service = stored.toBuilder().clearPendingStop().build();
         Service changed = switch (request.getAction()) {
             case STOP -> stopped(transaction.state(), service, service.getDown(), now);
             case DOWN -> stopped(transaction.state(), service, true, now);
@@ -48,7 +49,7 @@ final class ServiceStateCommands {
             ServiceCommands.checkClaims(transaction.state(), changed);
         }
         StoppedContainers.endTasks(transaction, service);
-        return CommandResults.of(changed.equals(service) ? service : transaction.put(Kind.SERVICE, changed));
+        return CommandResults.of(changed.equals(stored) ? stored : transaction.put(Kind.SERVICE, changed));
     }
 
     private static Service stopped(ClusterState state, Service service, boolean down, Instant now) {

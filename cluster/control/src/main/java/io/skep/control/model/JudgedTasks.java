@@ -29,26 +29,27 @@ public final class JudgedTasks {
                 ? task
                 : task.toBuilder()
                         .setJudged(isJudged(task, update))
-                        .setServesEarly(servesEarly(task, update))
+                        .setServesEarly(servesEarly(task))
                         .build();
     }
 
     /** As with Compose, clients need not wait for the first health check of a task that no other could stand in for. */
-    private boolean servesEarly(Task task, StackUpdate update) {
-        return update.getRequest().getCopyIfCheap()
+    private boolean servesEarly(Task task) {
+        return DeploymentPolicies.ofStack(history(task)).getServesEarly()
                 && !task.hasOneOff()
                 && state.tasksOfService(task.getServiceId()).stream()
                         .filter(TaskStates::isDesired)
                         .allMatch(other -> other.getId().equals(task.getId()));
     }
 
+    private List<StackUpdate> history(Task task) {
+        return histories.computeIfAbsent(
+                StackUpdates.stackOf(task.getServiceAnnotations()), stack -> StackUpdates.history(state, stack));
+    }
+
     private @Nullable StackUpdate lastDeploymentBefore(Task task) {
         Instant created = TaskStates.createdAt(task);
-        return histories
-                .computeIfAbsent(
-                        StackUpdates.stackOf(task.getServiceAnnotations()), stack -> StackUpdates.history(state, stack))
-                .reversed()
-                .stream()
+        return history(task).reversed().stream()
                 .filter(update -> !StackUpdates.isDirect(update)
                         && !ProtoTimes.instant(update.getMeta().getCreatedAt()).isAfter(created))
                 .findFirst()

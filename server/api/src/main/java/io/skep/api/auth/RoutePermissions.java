@@ -121,6 +121,7 @@ public final class RoutePermissions {
                 "POST /skep/services/{id}/restart",
                 "POST /skep/services/{id}/down",
                 "POST /skep/services/{id}/create",
+                "POST /skep/service-changes",
                 "GET /skep/services/{id}/name-change",
                 "POST /skep/jobs/{id}/run",
                 "POST /skep/updates/check",

@@ -52,7 +52,11 @@ public final class WideningGuard {
         }
         DryRun run = cluster.dryRun(cluster.now());
         ClusterState before = run.state();
-        String id = run.execute(command).getId();
+        Command.Builder whole = command.toBuilder();
+        if (command.hasChangeServices()) {
+            whole.getChangeServicesBuilder().setAtOnce(true);
+        }
+        String id = run.execute(whole.build()).getId();
         if (!command.hasChangeStackUpdate()) {
             return run.exposure().warnings();
         }
@@ -73,6 +77,8 @@ public final class WideningGuard {
             case REMOVE_SERVICE -> concerns(state, command.getRemoveService().getServiceId());
             case CHANGE_SERVICE_STATE ->
                 concerns(state, command.getChangeServiceState().getServiceId());
+            case CHANGE_SERVICES ->
+                command.getChangeServices().getServiceIdsList().stream().anyMatch(id -> concerns(state, id));
             case CHANGE_STACK_UPDATE ->
                 !change.hasStart()
                         || Stream.concat(

@@ -9,10 +9,8 @@ import io.skep.api.http.Filters;
 import io.skep.api.http.JsonOut;
 import io.skep.api.http.Reply;
 import io.skep.api.http.Router;
-import io.skep.api.http.TypedCall;
 import io.skep.api.json.ServiceJson;
 import io.skep.api.volume.VolumeSurveyor;
-import io.skep.apitypes.service.ServiceRoutes;
 import io.skep.backup.mount.MountCoverage;
 import io.skep.common.image.UpdatedImages;
 import io.skep.common.label.SkepLabel;
@@ -33,7 +31,6 @@ import io.skep.control.status.explain.WindowsWarnings;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
-import io.skep.wire.ChangeServiceState;
 import io.skep.wire.CommandResult;
 import io.skep.wire.ContainerSpec;
 import io.skep.wire.CreateServiceRequest;
@@ -68,11 +65,7 @@ public final class ServiceEndpoints {
         router.add("POST", "/services/create", this::create);
         router.add("POST", "/services/{id}/update", this::update);
         router.add("DELETE", "/services/{id}", this::remove);
-        router.add(ServiceRoutes.START, call -> changeState(call, ChangeServiceState.Action.START));
-        router.add(ServiceRoutes.STOP, call -> changeState(call, ChangeServiceState.Action.STOP));
-        router.add(ServiceRoutes.RESTART, call -> changeState(call, ChangeServiceState.Action.RESTART));
-        router.add(ServiceRoutes.DOWN, call -> changeState(call, ChangeServiceState.Action.DOWN));
-        router.add(ServiceRoutes.CREATE, call -> changeState(call, ChangeServiceState.Action.CREATE));
+        new ServiceStateEndpoints(clusterProvider, surveyor).addTo(router);
     }
 
     private Reply list(Call call) {
@@ -279,32 +272,6 @@ public final class ServiceEndpoints {
             warnings.add("service " + name + " is stopped; to start it, run: skep start " + name);
         }
         return warnings;
-    }
-
-    private ServiceRoutes.ChangedService changeState(
-            TypedCall<ServiceRoutes.StateQuery, ?, ?> call, ChangeServiceState.Action action)
-            throws InterruptedException {
-        Service service = ObjectLookup.find(clusterProvider.cluster().read(), Kind.SERVICE, call.path("id"));
-        ChangeServiceState.Builder change =
-                ChangeServiceState.newBuilder().setServiceId(service.getId()).setAction(action);
-        String seconds = call.query().timeoutSeconds();
-        if (!seconds.matches("[0-9]{0,6}")) {
-            throw new ApiException(400, "invalid timeout \"" + seconds + "\": expected 0 to 999999 seconds");
-        }
-        if (!seconds.isEmpty()) {
-            change.getGracePeriodBuilder().setSeconds(Long.parseLong(seconds));
-        }
-        if (service.getDown()) {
-            // Its volumes may have been removed, and created again on any node.
-            VolumeSurveyor.Result volumes = surveyor.forService(service.getId(), service.getSpec());
-            WideningGuard.execute(
-                    clusterProvider,
-                    call.raw(),
-                    command -> volumes.addTo(command).setChangeServiceState(change));
-        } else {
-            WideningGuard.execute(clusterProvider, call.raw(), command -> command.setChangeServiceState(change));
-        }
-        return new ServiceRoutes.ChangedService(service.getId());
     }
 
     private Reply remove(Call call) {

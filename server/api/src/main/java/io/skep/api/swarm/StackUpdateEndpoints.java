@@ -27,6 +27,7 @@ import io.skep.common.Times;
 import io.skep.control.deployment.update.KeptCopies;
 import io.skep.control.deployment.update.StackHistory;
 import io.skep.control.deployment.update.UpdateText;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.Lookups;
 import io.skep.control.model.StackUpdates;
 import io.skep.manager.DryRun;
@@ -38,6 +39,7 @@ import io.skep.wire.ChangeServiceState;
 import io.skep.wire.ChangeStackUpdate;
 import io.skep.wire.ChangeStackUpdate.RollBack;
 import io.skep.wire.Command;
+import io.skep.wire.DeploymentPolicy;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
 import io.skep.wire.StackUpdate;
@@ -124,7 +126,18 @@ public final class StackUpdateEndpoints {
                                 history.specsOf(update.getNumber()).isPresent()))
                         .toList(),
                 copies.list(),
-                copies.warnings());
+                copies.warnings(),
+                describe(DeploymentPolicies.ofStack(history.entries())));
+    }
+
+    private static DeploymentHistory.Policy describe(DeploymentPolicy policy) {
+        return new DeploymentHistory.Policy(
+                policy.getCopiesIfCheap(),
+                policy.getKeepsFailed(),
+                policy.getPullsFirst(),
+                policy.getProceedsWhenReady(),
+                policy.getServesEarly(),
+                policy.getKeepsUserStops());
     }
 
     private StackDeployment show(String id, String from) {
@@ -144,6 +157,7 @@ public final class StackUpdateEndpoints {
                 .setKey(in.key())
                 .setCopyIfCheap(in.copyIfCheap())
                 .setCopyBeforeImage(in.copyBeforeImage())
+                .setFollowsPolicy(in.followsPolicy())
                 .addAllRemoveServices(in.removeServices());
         request.getTimeoutBuilder().setSeconds(in.timeoutSeconds());
         if (in.plain()) {
@@ -163,7 +177,7 @@ public final class StackUpdateEndpoints {
                     .addAllReplacedIds(in.objects().replaced());
         }
         ClusterState state = clusterProvider.cluster().read();
-        VolumeSurvey survey = VolumeSurvey.getDefaultInstance();
+        VolumeSurveyor.Result volumes = VolumeSurveyor.Result.NONE;
         for (DeploymentRequest.Service service : in.services()) {
             JsonIn json = JsonIn.of("Services[" + request.getServicesCount() + "].Spec", service.spec());
             ServiceSpec.Builder spec = ServiceJson.readSpec(json, call.version()).toBuilder();
@@ -174,10 +188,9 @@ public final class StackUpdateEndpoints {
             if (service.state() != null) {
                 request.putStates(spec.getAnnotations().getName(), action(service.state()));
             }
-            survey = merged(
-                    survey, surveyor.forService(current.getId(), spec.build()).survey());
+            volumes = volumes.plus(surveyor.forService(current.getId(), spec.build()));
         }
-        VolumeSurvey complete = survey;
+        VolumeSurvey complete = volumes.survey();
         return read(
                 WideningGuard.execute(
                                 clusterProvider,
@@ -209,18 +222,6 @@ public final class StackUpdateEndpoints {
         if (!auth.isEmpty()) {
             spec.getTaskBuilder().getContainerBuilder().getPullOptionsBuilder().setRegistryAuth(auth);
         }
-    }
-
-    /** Services that share a volume report the same copies, which must not count twice. */
-    private static VolumeSurvey merged(VolumeSurvey one, VolumeSurvey other) {
-        VolumeSurvey both = one.toBuilder().mergeFrom(other).build();
-        return VolumeSurvey.newBuilder()
-                .addAllNodeIds(new LinkedHashSet<>(both.getNodeIdsList()))
-                .addAllCopies(new LinkedHashSet<>(both.getCopiesList()))
-                .addAllPaths(new LinkedHashSet<>(both.getPathsList()))
-                .addAllRemembered(new LinkedHashSet<>(both.getRememberedList()))
-                .addAllUnused(new LinkedHashSet<>(both.getUnusedList()))
-                .build();
     }
 
     private Reply rollBack(TypedCall<None, StackRollbackRequest, StackDeployment> call) {

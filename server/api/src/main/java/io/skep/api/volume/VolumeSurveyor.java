@@ -26,6 +26,7 @@ import io.skep.wire.VolumeSurvey;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -57,7 +58,22 @@ public final class VolumeSurveyor {
      * @param gaps why some nodes are not in it
      */
     public record Result(VolumeSurvey survey, List<String> gaps) {
-        static final Result NONE = new Result(VolumeSurvey.getDefaultInstance(), List.of());
+        public static final Result NONE = new Result(VolumeSurvey.getDefaultInstance(), List.of());
+
+        /** Services that share a volume report the same copies, which must not count twice. */
+        public Result plus(Result other) {
+            VolumeSurvey both = survey.toBuilder().mergeFrom(other.survey).build();
+            return new Result(
+                    VolumeSurvey.newBuilder()
+                            .addAllNodeIds(new LinkedHashSet<>(both.getNodeIdsList()))
+                            .addAllCopies(new LinkedHashSet<>(both.getCopiesList()))
+                            .addAllPaths(new LinkedHashSet<>(both.getPathsList()))
+                            .addAllRemembered(new LinkedHashSet<>(both.getRememberedList()))
+                            .addAllContents(new LinkedHashSet<>(both.getContentsList()))
+                            .addAllUnused(new LinkedHashSet<>(both.getUnusedList()))
+                            .build(),
+                    Stream.concat(gaps.stream(), other.gaps.stream()).distinct().toList());
+        }
 
         /** Attaches the survey to a command, unless it is empty. */
         public Command.Builder addTo(Command.Builder command) {

@@ -86,6 +86,85 @@ class ComposeLifecycleTest {
     }
 
     @Test
+    void downNamesOldDataAndARemovalStillFindsIt() throws IOException {
+        Project relic = new Project("relic", "  db: {<<: *app, volumes: ['db:/data']}\nvolumes: {db: {}}\n");
+        relic.compose("up -d").expect();
+        relic.exec("db", "touch /data/row");
+        relic.compose("stop").expect();
+        relic.write("newer/row", "imported");
+        skep("volume import relic_db " + relic.directory.resolve("newer")).expect();
+
+        assertThat(relic.compose("down -v").err()).containsPattern("relic_db.replaced-\\w+ is kept: it is old data");
+        assertThat(skep("stack rm relic --volumes --dry-run").expect())
+                .contains("relic_db.replaced-", "Would remove service relic_db");
+        assertThat(skep("volume ls").expect()).contains("relic_db.replaced-");
+
+        skep("stack rm relic --volumes --yes").expect();
+        assertThat(skep("volume ls").expect()).doesNotContain("relic_db");
+    }
+
+    @Test
+    void theLeaderFinishesAStopWithoutItsClient() throws IOException {
+        Project relay = new Project("relay", """
+                  db: {<<: *app}
+                  web: {<<: *app, depends_on: [db], init: false, stop_grace_period: 1h}
+                """);
+        relay.compose("up -d").expect();
+        String web = relay.compose("ps -q web").expect();
+
+        skep("stop -p relay --detach").expect();
+
+        assertThat(relay.exec("db", "echo running")).isEqualTo("running");
+        worker.docker("kill", web).expect();
+        Await.untilPrintsOnly(() -> relay.compose("ps -q"), "");
+    }
+
+    @Test
+    void aServiceThatCrashesAfterAMoveOrAStartFailsTheCommand() throws IOException {
+        Project frail = new Project("frail", """
+                  db:
+                    <<: *app
+                    command: sh -c 'if test -e /data/bad; then sleep 1; exit 3; fi; exec httpd -f'
+                    volumes: ['db:/data']
+                    deploy: {restart_policy: {delay: 100ms}}
+                volumes: {db: {}}
+                """);
+        frail.compose("up -d").expect();
+        frail.compose("exec -T db touch /data/bad").expect();
+        skep("stop frail_db").expect();
+        assertThat(skep("start frail_db").expectFailure()).contains("service frail_db failed", "exit (3)");
+
+        frail.compose("down -v").expect();
+        frail.compose("up -d").expect();
+        frail.compose("exec -T db touch /data/bad").expect();
+        LabHost other =
+                worker.docker("ps", "-q", "-f", "name=frail_db").expect().isEmpty() ? worker : manager;
+        assertThat(skep("volume move frail_db --to " + other.name()).expectFailure())
+                .contains("the data is in place, but service frail_db failed", "exit (3)");
+        skep("stack rm frail").expect();
+    }
+
+    @Test
+    void anUpdateOfOneServiceFollowsThePolicyOfItsStack() throws IOException {
+        String services = """
+                  web: {<<: *app, ports: ['8099:80']}
+                """;
+        Project strict = new Project("strict", services);
+        strict.deploy();
+        String breaking = "service update --deploy --force --label-add io.skep.listen-ports=81 --wait-timeout 3 ";
+        assertThat(skep(breaking + "strict_web").expectFailure()).contains("the stack was rolled back");
+        skep("service update --deploy --publish-rm 80 strict_web").expect();
+        assertThat(skep("service ls").expect()).doesNotContain("8099");
+
+        Project lenient = new Project("lenient", services);
+        lenient.compose("up -d").expect();
+        assertThat(skep(breaking + "lenient_web").expectFailure()).doesNotContain("the stack was rolled back");
+        assertThat(skep("stack history lenient --format json").expect()).contains("\"failed\"");
+        assertThat(manager.docker("service", "inspect", "lenient_web").expect()).contains("io.skep.listen-ports");
+        skep("stack rm strict lenient").expect();
+    }
+
+    @Test
     void downDeletesOnlyTheVolumesThatComposeWould() throws IOException {
         worker.docker("volume", "create", "photos_outside").expect();
         Project photos = new Project("photos", """

@@ -63,9 +63,9 @@ function update(app) {
       { name: 'retry', label: 'Retry an image that has failed', kind: 'checkbox', value: '', when: ({ service }) => !service && watched.some(({ State }) => State === 'skipped') },
     ],
     validate: (values) => values.service !== '' && invalidImage(values[`image-${values.service}`]),
-    intro: ({ service }) => h('p', {}, service ? 'Makes no copy of the data first. A deployment from git or a directory sets its own image again.' : SAFE_UPDATE),
+    intro: ({ service }) => h('p', {}, service ? 'Deploys it as the editor would. A deployment from git or a directory sets its own image again.' : SAFE_UPDATE),
     commands: (values) => [values.service
-      ? ['service', 'update', '--image', values[`image-${values.service}`], values.service]
+      ? ['service', 'update', '--deploy', '--image', values[`image-${values.service}`], values.service]
       : ['update', 'run', ...watched.map(({ Name }) => Name), ...flag('--retry', values.retry)]],
   });
 }
@@ -112,7 +112,7 @@ export function appActions(app) {
     runs && lifecycle(app, 'Restart', 'restart'),
     update(app),
     isStack ? rollBack(app, '') : services[0].PreviousSpec && rollBackService(services[0]),
-    isStack ? removeStack(name, services, Boolean(followedStacks().data?.some(({ Name }) => Name === name))) : removeService(services[0]),
+    isStack ? removeStack(name, Boolean(followedStacks().data?.some(({ Name }) => Name === name))) : removeService(services[0]),
   ];
 }
 

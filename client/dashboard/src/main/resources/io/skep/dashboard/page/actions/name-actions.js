@@ -1,6 +1,7 @@
 // Adds, changes and removes a service's names and their logins. The manager derives the update, and previews it.
 
-import { get, updateSpec } from '../lib/api.js';
+import { get } from '../lib/api.js';
+import { previewCommands, runCommands } from '../lib/commands.js';
 import { h } from '../lib/dom.js';
 import { compareText } from '../lib/format.js';
 import { query } from '../lib/query.js';
@@ -9,8 +10,9 @@ import { isJob, stackOf } from '../state/model.js';
 import { ADMIN_ONLY, denialReason } from '../state/permissions.js';
 import { proxyStatus, routesOf } from '../state/proxy.js';
 import { followedStacks } from '../state/updates.js';
+import { flag } from '../ui/command-action.js';
 import { whenLoaded } from '../ui/components.js';
-import { choices, noticeLines, pollUntil, skepCommand } from './forms.js';
+import { choices, noticeLines, skepCommand } from './forms.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 /** @typedef {import('../ui/action-dialog.js').Field} Field */
@@ -48,25 +50,17 @@ const describe = (service, { ExposureChanges, Widenings, Warnings, ClosePorts, R
 ];
 
 /**
+ * Returns the arguments of the command that makes the change. It waits only for tasks that it replaces.
  * @param {Api.Service} service
  * @param {Preview} preview
- * @param {(line: string) => void} report
  */
-async function apply({ ID, Spec }, { SetLabels, RemoveLabels, ClosePorts, ReplacesTasks }, report) {
-  await updateSpec(`services/${ID}`, (spec) => {
-    spec.Labels = Object.fromEntries(Object.entries({ ...spec.Labels, ...SetLabels }).filter(([key]) => !RemoveLabels.includes(key)));
-    if (spec.EndpointSpec?.Ports) {
-      spec.EndpointSpec.Ports = spec.EndpointSpec.Ports.filter((/** @type {Api.Port} */ port) => port.Protocol !== 'tcp' || !ClosePorts.includes(port.TargetPort));
-    }
-  }, { registryAuthFrom: 'spec' });
-  report(`${ReplacesTasks ? 'Restarting' : 'Updated'} ${Spec.Name}`);
-  if (ReplacesTasks) {
-    const { UpdateStatus } = await pollUntil(() => get(`services/${ID}`), (/** @type {Api.Service} */ service) => service.UpdateStatus?.State !== 'updating');
-    if (UpdateStatus && UpdateStatus.State !== 'completed') {
-      throw new Error(`Failed to restart ${Spec.Name}: ${UpdateStatus.Message}`);
-    }
-  }
-}
+const commandFor = ({ Spec }, { SetLabels, RemoveLabels, ClosePorts, ReplacesTasks }) => [
+  'service', 'update', '--deploy', ...flag('--detach', !ReplacesTasks),
+  ...Object.entries(SetLabels).flatMap(([key, value]) => ['--label-add', `${key}=${value}`]),
+  ...RemoveLabels.flatMap((key) => ['--label-rm', key]),
+  ...ClosePorts.flatMap((port) => ['--publish-rm', String(port)]),
+  Spec.Name,
+];
 
 /**
  * The preview, command and request that all changes of a name share.
@@ -85,12 +79,7 @@ function nameChange(serviceOf, changeOf) {
     preview: (values) => whenLoaded(preview(values), (data) => describe(serviceOf(values), data)),
     command: (values) => {
       const { data } = preview(values);
-      const options = data && [
-        ...Object.entries(data.SetLabels).flatMap(([key, value]) => ['--label-add', `${key}=${value}`]),
-        ...data.RemoveLabels.flatMap((key) => ['--label-rm', key]),
-      ];
-      // The command has no option for ports.
-      return options?.length && !data?.ClosePorts.length ? skepCommand(['service', 'update', ...options, serviceOf(values).Spec.Name]) : '';
+      return data ? skepCommand(commandFor(serviceOf(values), data)) : '';
     },
     run: async (values, report) => {
       const shown = preview(values).data;
@@ -98,7 +87,8 @@ function nameChange(serviceOf, changeOf) {
       if (JSON.stringify(current) !== JSON.stringify(shown)) {
         throw new Error('The service has changed meanwhile. Check the new preview, and confirm again.');
       }
-      await apply(serviceOf(values), current, report);
+      const commands = [commandFor(serviceOf(values), current)];
+      await runCommands(commands, (await previewCommands(commands)).Fingerprint, report);
       if (denialReason(ADMIN_ONLY) === '') {
         const { Pending, Certificates } = await get('skep/pending/proxy');
         Pending.forEach(({ Node, Reason }) => report(`Not in effect on ${Node} yet: ${Reason}`));

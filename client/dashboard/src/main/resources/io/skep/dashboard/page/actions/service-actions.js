@@ -1,10 +1,10 @@
 // The actions on services and stacks.
 
-import { call, get, isUnsupported } from '../lib/api.js';
+import { call, isUnsupported } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { plural, shellQuote, shortImage } from '../lib/format.js';
+import { plural, shortImage } from '../lib/format.js';
 import { navigate } from '../lib/route.js';
-import { STACK_LABEL, isCurrent, isJob, tasksOfService } from '../state/model.js';
+import { isCurrent, isJob, tasksOfService } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
 import { describeUpdatePolicy } from '../ui/service-settings.js';
 import { commandAction } from '../ui/command-action.js';
@@ -48,7 +48,7 @@ const updateImage = (service) => commandAction({
   fields: [imageField(service)],
   validate: ({ image }) => invalidImage(image),
   intro: ({ image }) => image !== imageField(service).value && replacement(service),
-  commands: ({ image }) => [['service', 'update', '--image', image, service.Spec.Name]],
+  commands: ({ image }) => [['service', 'update', '--deploy', '--image', image, service.Spec.Name]],
 });
 
 /** @param {Api.Service} service */
@@ -99,33 +99,28 @@ export const serviceActions = (service) => [
   removeService(service),
 ];
 
-/** @param {{Spec?: {Labels?: Record<string, string>}}} object */
-const pathLength = (object) => object.Spec?.Labels?.['io.skep.proxy.path']?.length ?? 0;
-
 /**
  * @param {string} name
- * @param {Api.Service[]} services
  * @param {boolean} followed whether the next commit would deploy it again
  * @returns {Action}
  */
-export const removeStack = (name, services, followed) => ({
-  label: 'Remove',
-  subject: name,
-  permission: `stack rm ${name}`,
-  unavailable: followed && `To remove this stack, first run skep stack unfollow ${name}`,
-  destructive: true,
-  preview: () => h('p', {},
-    `Removes ${services.map((service) => service.Spec.Name).sort().join(', ')}, and the stack's networks, secrets and configs. Named volumes are kept, and with them the Compose files, which you can deploy again. Without data, the files are deleted.`),
-  command: () => `skep stack rm ${shellQuote(name)}`,
-  run: async () => {
-    for (const kind of ['services', 'secrets', 'configs', 'networks']) {
-      const objects = [...await get(kind, { filters: { label: [`${STACK_LABEL}=${name}`] } })];
-      // A longer path may be restricted, and its requests would go to the route of a shorter one.
-      for (const object of objects.sort((a, b) => pathLength(a) - pathLength(b))) {
-        await call('DELETE', `${kind}/${object.ID ?? object.Id}`);
-      }
-    }
-    navigate('stacks');
-    return `Removed stack ${name}.`;
-  },
-});
+export function removeStack(name, followed) {
+  const action = commandAction({
+    label: 'Remove',
+    subject: name,
+    permission: `stack rm ${name}`,
+    unavailable: followed && `To remove this stack, first run skep stack unfollow ${name}`,
+    destructive: true,
+    intro: () => h('p', {}, 'Named volumes are kept, and with them the Compose files, which you can deploy again. Without data, the files are deleted.'),
+    commands: () => [['stack', 'rm', name]],
+  });
+  return {
+    ...action,
+    run: async (values) => {
+      // Without progress, the dialog closes together with the app's page.
+      await action.run(values, () => {});
+      navigate('stacks');
+      return `Removed stack ${name}.`;
+    },
+  };
+}

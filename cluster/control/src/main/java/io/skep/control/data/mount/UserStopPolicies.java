@@ -2,6 +2,7 @@ package io.skep.control.data.mount;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.model.ComposeBehaviour;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.model.TaskStates;
@@ -71,7 +72,7 @@ public final class UserStopPolicies {
         Annotations labels = service.getSpec().getAnnotations();
         return labels.containsLabels(SkepLabel.COMPOSE_RESTART.key())
                 || labels.containsLabels(SkepLabel.PROJECT_FILES.key())
-                || StackUpdates.history(state, StackUpdates.stackOf(service)).stream()
-                        .anyMatch(update -> update.getRequest().getCopyIfCheap());
+                || DeploymentPolicies.ofStack(StackUpdates.history(state, StackUpdates.stackOf(service)))
+                        .getKeepsUserStops();
     }
 }

@@ -3,6 +3,7 @@ package io.skep.control.data.replica;
 import io.skep.apitypes.finding.Finding.Subject;
 import io.skep.apitypes.json.JsonEnums;
 import io.skep.apitypes.volume.ReplicationDetails.ObstacleCode;
+import io.skep.common.image.UpdatedImages;
 import io.skep.control.data.ledger.DataRecorder;
 import io.skep.control.data.move.MoveTargetCheck;
 import io.skep.control.data.move.VolumeGroup;
@@ -27,10 +28,13 @@ import io.skep.wire.ReplicaPair.State;
 import io.skep.wire.VolumeRecord;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -284,6 +288,7 @@ public final class Failover {
     private static void complete(Transaction transaction, Instant now, VolumeGroup group, String cause) {
         ClusterState state = transaction.state();
         changeOwner(transaction, now, group.volumes());
+        List<String> details = new ArrayList<>(returnToImages(transaction, state, group));
         SwitchReturn.record(transaction, now, group);
         group.volumes().forEach(volume -> UpdateFailover.failedOver(transaction, now, volume));
         VolumeRecord first = group.volumes().getFirst();
@@ -293,14 +298,37 @@ public final class Failover {
                 ? "no acknowledged write is lost"
                 : "the periodic copy lacks the writes since " + PeriodicCopies.time(PeriodicCopies.copy(first)) + "; "
                         + primary + " keeps its newer files";
+        details.addAll(0, List.of("node " + primary + " " + cause, loss));
         NotificationOutbox.announce(
                 transaction,
                 now,
                 new Subject("volume", first.getName(), first.getName()),
                 (group.volumes().size() == 1 ? "volume " : "volumes ") + names + ": failed over from " + primary
                         + " to " + VolumeRecords.nodeName(state, PeriodicCopies.standbyId(first)),
-                List.of("node " + primary + " " + cause, loss),
+                details,
                 "there is one current copy until " + primary
                         + " returns or is replaced as the standby\nskep volume ls");
+    }
+
+    /** Orders the return to the images of the copy, and returns a line for each. */
+    private static List<String> returnToImages(Transaction transaction, ClusterState before, VolumeGroup group) {
+        List<String> lines = new ArrayList<>();
+        Set<String> stacks = new HashSet<>();
+        for (VolumeRecord volume : group.volumes()) {
+            Map<String, String> due = !Replicas.isReplicated(volume) && stacks.add(volume.getStack())
+                    ? CopyImages.due(before, group.volumes(), volume)
+                    : Map.of();
+            if (!due.isEmpty()) {
+                PeriodicCopies.put(
+                        transaction,
+                        PeriodicCopies.with(
+                                Objects.requireNonNull(
+                                        transaction.state().volumes().get(volume.getName())),
+                                next -> next.putAllDueImages(due)));
+                due.forEach((service, image) -> lines.add("service " + service + " returns to "
+                        + UpdatedImages.shortName(image) + ", because the copy is older than its update"));
+            }
+        }
+        return lines;
     }
 }

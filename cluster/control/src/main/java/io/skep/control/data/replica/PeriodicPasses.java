@@ -200,6 +200,14 @@ final class PeriodicPasses {
             if (!fromSource) {
                 complete(transaction, now, set, pass, report);
             }
+        } else if (!fromSource && report.getState() == VolumeReport.State.READY) {
+            // The standby now commits, and the leader may never learn that it has.
+            ClusterState state = transaction.state();
+            set.edit(transaction, (volume, next) -> {
+                if (next.hasCopy()) {
+                    CopyImages.record(state, volume, next.getCopyBuilder());
+                }
+            });
         } else if (fromSource && report.hasProgress()) {
             progress(transaction, now, set, report.getProgress());
         }
@@ -295,6 +303,7 @@ final class PeriodicPasses {
                     next.addAbandoned(next.getCopy());
                 }
                 updateEmptied(volume, next, report);
+
                 next.clearPass()
                         .clearEmptied()
                         .clearEmptyAccepted()
@@ -306,6 +315,7 @@ final class PeriodicPasses {
                         .setGeneration(volume.getGeneration())
                         .setSizeBytes(sizes.getOrDefault(
                                 volume.getName(), PeriodicCopies.copy(volume).getSizeBytes()));
+                CopyImages.record(transaction.state(), volume, next.getCopyBuilder());
                 next.getSetBuilder()
                         .setDue(due)
                         .clearError()

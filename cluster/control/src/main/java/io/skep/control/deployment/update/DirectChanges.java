@@ -2,6 +2,7 @@ package io.skep.control.deployment.update;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.LiveCopies;
 import io.skep.control.model.NodeCapabilities;
@@ -126,6 +127,7 @@ public final class DirectChanges {
                 .getRequestBuilder()
                 .setPlain(true);
         StackSources.inherit(transaction.state(), history, change);
+        DeploymentPolicies.apply(history.entries(), change);
         StackUpdate entry = summarized(transaction.state(), change.setFirst(change.getPreviousCount() == 0));
         // A deployment has old and new specs. The entry of a larger stack has none to return to.
         int bytesMax = (UpdateRecords.mebibytesMax(before, true) << 20) / 2;

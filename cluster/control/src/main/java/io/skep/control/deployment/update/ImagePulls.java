@@ -6,6 +6,7 @@ import io.skep.control.data.volume.RecordedMounts;
 import io.skep.control.data.volume.VolumeRecords;
 import io.skep.control.model.Constraint;
 import io.skep.control.model.Constraints;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.PlatformMatcher;
@@ -52,10 +53,10 @@ final class ImagePulls {
     /**
      * Returns the pulls of a plain deployment. There are none while an older manager may become the leader, because it
      * would go on as with a safe update.
-     *
-     * @param always whether to pull even if no task would stop, or none would start
      */
-    static List<NodeWork> ofPlain(ClusterState before, ClusterState after, StackUpdate update, boolean always) {
+    static List<NodeWork> ofPlain(ClusterState before, ClusterState after, StackUpdate update) {
+        // Even if no task would stop, or none would start.
+        boolean always = DeploymentPolicies.of(update).getPullsFirst();
         List<Service> services = StackUpdates.services(after, update.getStack()).stream()
                 .filter(service -> always || startsTasks(service))
                 .filter(service -> {

@@ -8,6 +8,7 @@ import io.skep.control.data.activity.ActivityConflict;
 import io.skep.control.data.activity.ActivityKind;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.volume.VolumeRecords;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.LiveCopies;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
@@ -54,7 +55,7 @@ final class LiveCopyPlan {
 
     /** Returns whether the deployment asks for a copy, and brings a new image to an existing stack. */
     boolean isWanted() {
-        return update.getRequest().getCopyIfCheap()
+        return DeploymentPolicies.of(update).getCopiesIfCheap()
                 && update.getPreviousCount() > 0
                 && !newImages().isEmpty();
     }

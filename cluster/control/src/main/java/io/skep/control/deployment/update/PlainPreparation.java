@@ -2,6 +2,7 @@ package io.skep.control.deployment.update;
 
 import io.skep.common.text.HumanDuration;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.LiveCopies;
 import io.skep.control.model.ProtoTimes;
 import io.skep.control.model.StackUpdates;
@@ -53,7 +54,7 @@ final class PlainPreparation {
     static void assess(ClusterState state, Instant now, StackUpdate.Builder update) {
         StackHealth health = health(state, now, update.setSince(ProtoTimes.timestamp(now)));
         // The specs beside a copy have to be those that wrote its data.
-        if (!update.getRequest().getCopyIfCheap()) {
+        if (!DeploymentPolicies.of(update).getCopiesIfCheap()) {
             new RollbackScope(state, update, health).chooseTarget(now);
         }
         StackUpdates.services(state, update.getStack()).stream()
@@ -86,7 +87,7 @@ final class PlainPreparation {
 
     private void pull() {
         List<String> problems = UpdateText.nodeProblems(state, update);
-        Duration limit = update.getRequest().getCopyIfCheap() ? UpdateStep.PREPARATION_MAX : timeout();
+        Duration limit = DeploymentPolicies.of(update).getPullsFirst() ? UpdateStep.PREPARATION_MAX : timeout();
         if (!problems.isEmpty()) {
             abort(problems.getFirst());
         } else if (update.getNodesList().stream().allMatch(work -> UpdateRecords.isLost(state, work))) {

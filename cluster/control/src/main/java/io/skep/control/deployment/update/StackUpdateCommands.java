@@ -12,6 +12,7 @@ import io.skep.control.deployment.follow.FollowedStacks;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.CommandResults;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.ExpectedPorts;
 import io.skep.control.model.IdSource;
 import io.skep.control.model.LiveCopies;
@@ -102,9 +103,6 @@ public final class StackUpdateCommands {
         update.setRequest(request.toBuilder()
                         .clearSource()
                         .setAutomatic(automatic)
-                        .setKeepFailed(request.getKeepFailed() || request.getCopyIfCheap())
-                        // skep compose returns before the verdict.
-                        .setDetached(request.getDetached() || request.getCopyIfCheap())
                         .setOrigin(ControlCharacters.escape(request.getOrigin())))
                 .addAllPrevious(UpdateRecords.snapshot(state, update.getStack()))
                 .addAllServices(request.getRemoveServicesList());
@@ -115,8 +113,11 @@ public final class StackUpdateCommands {
             }
             update.addServices(spec.getAnnotations().getName());
         }
-        if (request.getCopyIfCheap() && !request.getPlain()) {
+        if (DeploymentPolicies.requested(request).getCopiesIfCheap() && !request.getPlain()) {
             throw invalid("a safe update always copies the data; set Plain, or omit CopyIfCheap");
+        } else if (request.getFollowsPolicy()
+                && (!request.getPlain() || DeploymentPolicies.requested(request).getCopiesIfCheap())) {
+            throw invalid("FollowsPolicy needs Plain, and excludes CopyIfCheap");
         } else if (LiveCopies.isForRun(update)) {
             prepareCopyForRun(state, now, update);
         } else if (update.getServicesCount() == 0
@@ -128,7 +129,7 @@ public final class StackUpdateCommands {
 
     /** It counts as an edit, so that a rollback of specs looks past it. */
     private static void prepareCopyForRun(ClusterState state, Instant now, StackUpdate.Builder update) {
-        if (!update.getRequest().getCopyIfCheap()
+        if (!DeploymentPolicies.of(update).getCopiesIfCheap()
                 || update.getServicesCount() > 0
                 || update.getRequest().getCopyBeforeImage().length() > TEXT_LENGTH_MAX) {
             throw invalid("CopyBeforeImage needs the name of an image, CopyIfCheap, and no services");
@@ -161,6 +162,8 @@ public final class StackUpdateCommands {
         } else if (timeoutSeconds == 0) {
             update.getRequestBuilder().setTimeout(ProtoTimes.toProto(TIMEOUT_DEFAULT));
         }
+        StackHistory history = new StackHistory(state, update.getStack());
+        DeploymentPolicies.apply(history.entries(), update);
         StackUpdate requested = update.build();
         int mebibytesMax = UpdateRecords.mebibytesMax(state, plain);
         if (requested.getSerializedSize() > mebibytesMax << 20) {
@@ -174,7 +177,6 @@ public final class StackUpdateCommands {
                             + " split the stack");
         }
         ClusterState after = specs.preview(state, now, requested);
-        StackHistory history = new StackHistory(state, update.getStack());
         update.setId(ids.nextId())
                 .setNumber(history.latest().getNumber() + 1)
                 .setReplaces(history.current())
@@ -186,8 +188,7 @@ public final class StackUpdateCommands {
             StackSources.attach(transaction, now, update, source);
         }
         if (plain) {
-            update.addAllNodes(ImagePulls.ofPlain(
-                    state, after, requested, requested.getRequest().getCopyIfCheap()));
+            update.addAllNodes(ImagePulls.ofPlain(state, after, requested));
             return UpdateRecords.enter(transaction, now, update, begin(transaction, now, update))
                     .getId();
         }

@@ -2,6 +2,7 @@ package io.skep.control.deployment.update;
 
 import io.skep.common.label.SkepLabel;
 import io.skep.control.data.mount.MountData;
+import io.skep.control.model.DeploymentPolicies;
 import io.skep.control.model.StackUpdates;
 import io.skep.control.service.dependency.Dependency;
 import io.skep.store.ClusterState;
@@ -113,9 +114,8 @@ final class UpdateOrder {
 
     private boolean isHealthy(String name) {
         Service service = deployed.get(name);
-        // As in Compose, skep compose goes on without the time that a verdict takes.
         return service != null
-                && (update.getRequest().getCopyIfCheap()
+                && (DeploymentPolicies.of(update).getProceedsWhenReady()
                         ? start.isReady(service)
                         : health.problem(List.of(service)) == null);
     }

@@ -130,6 +130,64 @@ final class PeriodicFailoverTest {
         assertThat(nodes.volume("photos").getPeriodic().getKeptList()).isEmpty();
     }
 
+    @Test
+    void aFailoverJustAfterAnUpdateStartsTheImagesOfTheCopy() {
+        protect(PeriodicCluster.unattended());
+        String copied = image("web");
+        updateWeb();
+
+        loseTheSource();
+
+        assertThat(image("web")).isEqualTo(copied);
+        assertThat(nodes.cluster.running(nodes.replicas.service("web").getId()))
+                .filteredOn(task -> task.getNodeId().equals("b"))
+                .extracting(task -> task.getSpec().getContainer().getImage())
+                .containsExactly(copied);
+    }
+
+    @Test
+    void theNewImageStaysIfTheStandbyMayHaveCommittedItsData() {
+        protect(PeriodicCluster.unattended());
+        updateWeb();
+        nodes.cluster.advance(Duration.ofMinutes(16));
+        assertThat(nodes.report(nodes.operation(Role.RECEIVE), PeriodicReport.Event.NONE))
+                .isTrue();
+
+        loseTheSource();
+
+        assertThat(image("web")).isEqualTo("web:2");
+    }
+
+    @Test
+    void theNewImageStaysIfAReplicaHasItsWrites() {
+        protectMixed(PeriodicCluster.unattended());
+        updateWeb();
+
+        loseTheSource();
+
+        assertThat(image("web")).isEqualTo("web:2");
+    }
+
+    private void updateWeb() {
+        nodes.cluster.setImage(nodes.replicas.service("web").getId(), "web:2");
+        nodes.cluster.runUntilIdle();
+    }
+
+    private void loseTheSource() {
+        nodes.cluster.setNodeState("a", NodeStatus.State.DOWN);
+        nodes.settle();
+        assertThat(nodes.replicas.nodesOf("web")).containsExactly("b");
+    }
+
+    private String image(String service) {
+        return nodes.replicas
+                .service(service)
+                .getSpec()
+                .getTask()
+                .getContainer()
+                .getImage();
+    }
+
     private void completePassOnOldData(String name) {
         VolumeReport.Builder done = VolumeReport.newBuilder().setState(VolumeReport.State.SUCCEEDED);
         done.getPeriodicBuilder().addKeptBuilder().setVolume(name);

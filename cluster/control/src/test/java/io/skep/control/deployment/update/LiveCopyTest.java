@@ -8,6 +8,7 @@ import io.skep.control.ControlFixtures;
 import io.skep.control.TestCluster;
 import io.skep.control.data.activity.Activities;
 import io.skep.control.data.node.VolumeOperations;
+import io.skep.control.model.JudgedTasks;
 import io.skep.control.model.StackUpdates;
 import io.skep.store.FeatureLevel;
 import io.skep.wire.ChangeServiceState;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deployments by skep compose, and late verdicts. Both db and web have a volume. The leader changes in every phase. */
 final class LiveCopyTest {
@@ -90,6 +92,44 @@ final class LiveCopyTest {
         assertThat(progress()).matches(each -> !each.started() && !each.ready());
         reach(Phase.SUCCEEDED);
         assertThat(performed).noneMatch(VolumeOperation::hasCheckpoint);
+    }
+
+    @Test
+    void anEditFollowsThePolicyOfComposeAfterOtherDeployments() {
+        submit(StartStackUpdate.newBuilder().setPlain(true).addServices(spec("web", "app:2")));
+        reach(Phase.SUCCEEDED);
+        assertThat(update()).matches(update -> !KeptCopies.exists(update));
+
+        submit(byPolicy().addServices(spec("web", BROKEN)));
+        reach(Phase.FAILED);
+
+        assertThat(image()).isEqualTo(BROKEN);
+        assertDataReturnsTo(update().getId(), "app:2");
+    }
+
+    @Test
+    void aStackThatWasRemovedBeginsWithTheDefaultPolicy() {
+        cluster.remove(service("web").getId());
+        cluster.remove(service("db").getId());
+        submit(StartStackUpdate.newBuilder().setPlain(true).addServices(stateless("app:1")));
+        reach(Phase.SUCCEEDED);
+
+        submit(byPolicy().addServices(stateless(BROKEN)));
+        reach(Phase.ROLLED_BACK);
+
+        assertThat(image()).isEqualTo("app:1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void tasksServeEarlyWhoeverDeployedLast(boolean plain) {
+        ServiceSpec.Builder web = spec("web", "app:2");
+        web.getAnnotationsBuilder().putLabels(SkepLabel.COMPOSE.key(), "true");
+        submit(StartStackUpdate.newBuilder().setPlain(plain).addServices(web));
+        reach(Phase.SUCCEEDED);
+
+        assertThat(new JudgedTasks(cluster.state()).applyTo(running("web").getFirst()))
+                .matches(Task::getServesEarly);
     }
 
     @Test
@@ -365,6 +405,16 @@ final class LiveCopyTest {
 
     private static StartStackUpdate.Builder compose() {
         return StartStackUpdate.newBuilder().setPlain(true).setCopyIfCheap(true);
+    }
+
+    private static StartStackUpdate.Builder byPolicy() {
+        return StartStackUpdate.newBuilder().setPlain(true).setFollowsPolicy(true);
+    }
+
+    private static ServiceSpec.Builder stateless(String image) {
+        ServiceSpec.Builder spec = spec("web", image);
+        spec.getTaskBuilder().getContainerBuilder().clearMounts();
+        return spec;
     }
 
     private static Command.Builder command(StartStackUpdate.Builder request) {

@@ -144,9 +144,7 @@ public final class AuditLog {
             return roleChange(bounded(match.pathParameters().getFirst()), body);
         }
         if (!match.pathParameters().isEmpty()) {
-            String given = match.pathParameters().getFirst();
-            String name = cluster == null ? given : name(cluster.localState(), match.route(), given);
-            return bounded(name.equals(given) ? given : name + " (" + given + ")");
+            return describeObject(cluster, match.route(), match.pathParameters().getFirst());
         }
         try {
             return body.length == 0 ? "" : describeTarget(match.route(), JsonIn.parse(body));
@@ -154,6 +152,12 @@ public final class AuditLog {
             LOG.trace("audit: failed to parse request body", e);
             return "";
         }
+    }
+
+    /** Returns the name of an object, followed by the ID if the request has given that. */
+    static String describeObject(@Nullable ClusterAccess cluster, String route, String given) {
+        String name = cluster == null ? given : name(cluster.localState(), route, given);
+        return bounded(name.equals(given) ? given : name + " (" + given + ")");
     }
 
     /** Returns the file and the version that a request about a volume's or stack's files names, as options. */
@@ -218,7 +222,7 @@ public final class AuditLog {
         return bounded(body.text("Name"));
     }
 
-    private static <B> B read(ApiRoute<?, B, ?> route, JsonIn body) throws JsonMismatchException {
+    static <B> B read(ApiRoute<?, B, ?> route, JsonIn body) throws JsonMismatchException {
         return route.request().read(new JsonView(body.fields()));
     }
 

@@ -24,6 +24,7 @@ import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -155,10 +156,11 @@ public final class RequestAuthenticator {
         if (match == null) {
             return handle(channel, method, uri, headers, handler);
         }
-        String object = AuditLog.describeTarget(node.cluster(), match, body.toByteArray())
-                + AuditLog.describeFile(match.route(), uri);
+        List<AuditedChange> changes = AuditedChange.of(node.cluster(), match, uri, body.toByteArray());
         Reply reply = handle(channel, method, uri, headers, handler);
-        audit.add(caller(channel), clientAddress(channel), match.route(), object, reply.status());
+        for (AuditedChange change : changes) {
+            audit.add(caller(channel), clientAddress(channel), change.route(), change.object(), reply.status());
+        }
         return reply;
     }
 

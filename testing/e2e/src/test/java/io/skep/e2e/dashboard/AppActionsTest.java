@@ -84,7 +84,9 @@ class AppActionsTest {
         browser.press("Restart");
         confirm("Restart", "1/1 running");
         assertThat(container(manager, "shop")).isNotEmpty().isNotEqualTo(started);
-        assertThat(skep("access log --user=dashboard:owner")).contains("/stop", "/start", "/restart");
+        String log = skep("access log --user=dashboard:owner");
+        assertThat(log).contains("/stop", "/start", "/restart").doesNotContain("service-changes");
+        assertThat(log.lines()).filteredOn(line -> line.contains("/stop")).allMatch(line -> line.contains("shop_db"));
     }
 
     @Test
@@ -98,7 +100,7 @@ class AppActionsTest {
         confirm("Update", "1/1 running");
 
         browser.press("Roll back");
-        awaitPreview("stack rollback wiki --to 1", "Would return to deployment 1", "the data stays");
+        awaitPreview("stack rollback wiki", "Would return to deployment 1", "the data stays");
         deploy("wiki", 2, "--safe");
         inTask(manager, "wiki", "echo second >/data/rows");
         browser.press("Roll back");

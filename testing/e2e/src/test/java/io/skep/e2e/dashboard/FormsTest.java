@@ -111,7 +111,7 @@ class FormsTest {
         confirm(browser, "Remove name");
         browser.awaitText("No names yet");
         assertThat(manager.skep("stack", "history", "notes").expect()).contains("anna", "opens to anyone");
-        assertAudited("/services/{id}/update");
+        assertAudited("/skep/stacks/{name}/updates");
     }
 
     @Test

@@ -347,7 +347,7 @@ class OwnerPathTest {
         List.of("Settings", "Notifications").forEach(user::press);
         user.awaitText("Only administrators see the notification channels");
         assertThat(requests)
-                .contains("compose/deploy", "/update?", "skep/backup", "skep/notifications/phone", "rollback");
+                .contains("compose/deploy", "--deploy", "skep/backup", "skep/notifications/phone", "rollback");
         assertThat((List<?>) Objects.requireNonNull(user.run(REPEAT, requests)))
                 .allSatisfy(response -> assertThat(response)
                         .asString()

@@ -147,7 +147,7 @@ class ComposeLifecycleTest {
     @Test
     void anUpdateOfOneServiceFollowsThePolicyOfItsStack() throws IOException {
         String services = """
-                  web: {<<: *app, ports: ['8099:80']}
+                  web: {<<: *app, deploy: {}, ports: ['8099:80']}
                 """;
         Project strict = new Project("strict", services);
         strict.deploy();

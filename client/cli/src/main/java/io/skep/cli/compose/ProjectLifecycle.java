@@ -46,7 +46,7 @@ final class ProjectLifecycle {
     }
 
     private ServiceLifecycle lifecycle() {
-        return new ServiceLifecycle(session.api(), graceSeconds, session.dryRun());
+        return new ServiceLifecycle(session.api(), ServiceTarget::id, graceSeconds, session.dryRun());
     }
 
     void send(ApiRoute<ServiceRoutes.StateQuery, ?, ?> route, String action, ServiceTarget service) throws IOException {

@@ -40,7 +40,7 @@ record ClusterWithdrawal(StackApi manager, InstantSource clock, ProvisionProgres
                 .flatMap(stack -> stack.services().stream())
                 .map(service -> new ServiceTarget(service, null))
                 .toList();
-        new ServiceLifecycle(manager, null, false).takeDown(services, stage -> {
+        new ServiceLifecycle(manager, ServiceTarget::id, null, false).takeDown(services, stage -> {
             for (String name : stage) {
                 HostTasks.await(
                         STOP_TIMEOUT,

@@ -124,7 +124,7 @@ public abstract class LifecycleCommand extends ApiCommand {
     }
 
     final ServiceLifecycle lifecycle(ApiClient api, @Nullable Integer timeout) {
-        return new ServiceLifecycle(api, timeout, dryRun);
+        return new ServiceLifecycle(api, ServiceTarget::name, timeout, dryRun);
     }
 
     /** Waits for the services, or lists them in a dry run. */

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Has the leader start, stop or take down services. For managers before 0.6.0, it sends each change itself. */
@@ -24,29 +25,35 @@ public final class ServiceLifecycle {
     }
 
     private final ApiClient api;
+    private final Function<ServiceTarget, String> reference;
     private final @Nullable Integer graceSeconds;
     private final boolean dryRun;
 
-    /** @param graceSeconds replaces the services' stop grace period */
-    public ServiceLifecycle(ApiClient api, @Nullable Integer graceSeconds, boolean dryRun) {
+    /**
+     * @param reference a service's name or ID for the requests, which the audit log shows as given
+     * @param graceSeconds replaces the services' stop grace period
+     */
+    public ServiceLifecycle(
+            ApiClient api, Function<ServiceTarget, String> reference, @Nullable Integer graceSeconds, boolean dryRun) {
         this.api = api;
+        this.reference = reference;
         this.graceSeconds = graceSeconds;
         this.dryRun = dryRun;
     }
 
     /** Starts services and their stopped dependencies, and returns all their names. Each task waits for its turn. */
     List<String> start(List<ServiceTarget> services, List<ServiceTarget> all) throws IOException {
-        if (leaderOrders()) {
-            return submit(Action.START, services).stream().flatMap(List::stream).toList();
-        }
-        List<String> names = ServiceOrder.stages(ServiceOrder.withStoppedDependencies(services, all)).stream()
+        // The request names the dependencies too, so that each has its entry in the audit log.
+        List<ServiceTarget> ordered = ServiceOrder.stages(ServiceOrder.withStoppedDependencies(services, all)).stream()
                 .flatMap(List::stream)
-                .map(ServiceTarget::name)
                 .toList();
-        for (String name : dryRun ? List.<String>of() : names) {
-            api.call(ServiceRoutes.START.at(name));
+        if (leaderOrders()) {
+            return submit(Action.START, ordered).stream().flatMap(List::stream).toList();
         }
-        return names;
+        for (ServiceTarget service : dryRun ? List.<ServiceTarget>of() : ordered) {
+            api.call(ServiceRoutes.START.at(reference.apply(service)));
+        }
+        return ordered.stream().map(ServiceTarget::name).toList();
     }
 
     /** Stops services, each before those that it depends on. A dry run only passes the names to the wait. */
@@ -60,28 +67,32 @@ public final class ServiceLifecycle {
 
     private void end(Action action, ApiRoute<StateQuery, ?, ?> route, List<ServiceTarget> services, StageWait wait)
             throws IOException, InterruptedException {
+        List<List<ServiceTarget>> stages = ServiceOrder.stages(services).reversed();
         if (leaderOrders()) {
-            for (List<String> stage : submit(action, services)) {
+            for (List<String> stage :
+                    submit(action, stages.stream().flatMap(List::stream).toList())) {
                 wait.await(stage);
             }
             return;
         }
         StateQuery query = new StateQuery(Objects.toString(graceSeconds, ""));
         // A restricted path goes last, or the route of a shorter one would get its requests in the meantime.
-        List<String> deferred = new ArrayList<>();
-        for (List<ServiceTarget> stage : ServiceOrder.stages(services).reversed()) {
+        List<ServiceTarget> deferred = new ArrayList<>();
+        for (List<ServiceTarget> stage : stages) {
             List<String> sent = new ArrayList<>();
             for (ServiceTarget service : stage) {
-                boolean done = dryRun
-                        || api.sendUnlessWidening(
-                                ApiRequest.of(route.at(service.id()).withQuery(query)));
-                (done ? sent : deferred).add(service.name());
+                var call = route.at(reference.apply(service)).withQuery(query);
+                if (dryRun || api.sendUnlessWidening(ApiRequest.of(call))) {
+                    sent.add(service.name());
+                } else {
+                    deferred.add(service);
+                }
             }
             wait.await(sent);
         }
-        for (String name : deferred) {
-            api.call(route.at(name).withQuery(query));
-            wait.await(List.of(name));
+        for (ServiceTarget service : deferred) {
+            api.call(route.at(reference.apply(service)).withQuery(query));
+            wait.await(List.of(service.name()));
         }
     }
 
@@ -94,7 +105,7 @@ public final class ServiceLifecycle {
             return List.of();
         }
         ServiceChange change = new ServiceChange(
-                services.stream().map(ServiceTarget::id).toList(),
+                services.stream().map(reference).toList(),
                 action,
                 graceSeconds == null ? null : graceSeconds.longValue(),
                 dryRun);

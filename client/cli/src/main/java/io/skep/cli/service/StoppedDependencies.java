@@ -20,7 +20,7 @@ public final class StoppedDependencies {
                 .toList();
         if (!stopped.isEmpty()) {
             Set<String> earlier = TaskProgress.taskIds(api, stopped);
-            List<String> names = new ServiceLifecycle(api, null, false).start(stopped, stopped);
+            List<String> names = new ServiceLifecycle(api, ServiceTarget::name, null, false).start(stopped, stopped);
             new TaskWaitOptions()
                     .await(terminal, names, "starting", name -> TaskProgress.ofStart(api, name, earlier, true));
         }

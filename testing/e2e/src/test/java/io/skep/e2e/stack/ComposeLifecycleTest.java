@@ -120,6 +120,35 @@ class ComposeLifecycleTest {
     }
 
     @Test
+    void auditsEachServiceOfAStopAndAStartAsTheCommandNamesIt() throws IOException {
+        Project diary = new Project("diary", """
+                  db: {<<: *app}
+                  web: {<<: *app, depends_on: [db]}
+                """);
+        diary.compose("up -d").expect();
+        skep("access grant alice admin").expect();
+        skep("access enable").expect();
+        try {
+            skep("stop diary_db diary_web").expect();
+            skep("start diary_web").expect();
+            diary.compose("stop web").expect();
+        } finally {
+            skep("access disable").expect();
+        }
+
+        String id = skep("service inspect diary_web --format {{.ID}}").expect();
+        assertThat(skep("access log").lines())
+                .filteredOn(line -> line.contains("diary"))
+                .map(line -> line.replaceAll(".*/(\\w+)\",\"object\":\"(.*?)\".*", "$1 $2"))
+                .containsExactly(
+                        "stop diary_web",
+                        "stop diary_db",
+                        "start diary_db",
+                        "start diary_web",
+                        "stop diary_web (" + id + ")");
+    }
+
+    @Test
     void aServiceThatCrashesAfterAMoveOrAStartFailsTheCommand() throws IOException {
         Project frail = new Project("frail", """
                   db:

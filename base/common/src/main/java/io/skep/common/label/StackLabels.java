@@ -8,5 +8,13 @@ public final class StackLabels {
     /** A service's image as the Compose file spells it. */
     public static final String IMAGE = "com.docker.stack.image";
 
+    /** Begins the name under which a service without a stack is deployed. */
+    public static final String SINGLE_SERVICE = "service:";
+
     private StackLabels() {}
+
+    /** Returns the name under which a service is deployed, given its {@link #NAMESPACE} label, which may be empty. */
+    public static String deployedAs(String stack, String service) {
+        return stack.isEmpty() ? SINGLE_SERVICE + service : stack;
+    }
 }

@@ -118,7 +118,7 @@ public final class StartVerdict {
                 .limit(1)
                 .anyMatch(TaskProgress::hasFailed);
         String stack = service.text("Spec", "Labels", StackLabels.NAMESPACE);
-        return new Judged(name, stack.isEmpty() ? "service:" + name : stack, since, wasFailing);
+        return new Judged(name, StackLabels.deployedAs(stack, name), since, wasFailing);
     }
 
     /** Returns null if the service is gone, or a deployment has yet to change it. */

@@ -115,7 +115,7 @@ public record StackPlan(
                 new StackChange("service", name, StackChange.Action.UPDATE),
                 RunState.of(service));
         return new StackPlan(
-                        stack.isEmpty() ? "service:" + name : stack,
+                        StackLabels.deployedAs(stack, name),
                         List.of(),
                         List.of(),
                         List.of(),

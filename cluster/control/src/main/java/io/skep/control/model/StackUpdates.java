@@ -19,13 +19,10 @@ public final class StackUpdates {
     /** A deployment fails when the tasks of one slot have failed this often. */
     public static final int CRASHES_MAX = 3;
 
-    private static final String SINGLE_SERVICE = "service:";
-
     private StackUpdates() {}
 
     public static String stackOf(Annotations service) {
-        String stack = service.getLabelsOrDefault(StackLabels.NAMESPACE, "");
-        return stack.isEmpty() ? SINGLE_SERVICE + service.getName() : stack;
+        return StackLabels.deployedAs(service.getLabelsOrDefault(StackLabels.NAMESPACE, ""), service.getName());
     }
 
     public static String stackOf(Service service) {
@@ -34,14 +31,16 @@ public final class StackUpdates {
 
     /** Returns "stack NAME" or "service NAME". */
     public static String title(String stack) {
-        return stack.startsWith(SINGLE_SERVICE)
-                ? "service " + stack.substring(SINGLE_SERVICE.length())
+        return stack.startsWith(StackLabels.SINGLE_SERVICE)
+                ? "service " + stack.substring(StackLabels.SINGLE_SERVICE.length())
                 : "stack " + stack;
     }
 
     /** Returns the name of a stack, or of a service outside any. */
     public static String appName(String stack) {
-        return stack.startsWith(SINGLE_SERVICE) ? stack.substring(SINGLE_SERVICE.length()) : stack;
+        return stack.startsWith(StackLabels.SINGLE_SERVICE)
+                ? stack.substring(StackLabels.SINGLE_SERVICE.length())
+                : stack;
     }
 
     /** Returns the unfinished update of a stack, or null. Takes constant time. */

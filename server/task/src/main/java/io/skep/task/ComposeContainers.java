@@ -4,6 +4,7 @@ import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.Containers;
+import io.skep.task.container.ContainerStates;
 import io.skep.task.container.TaskContainer;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +63,7 @@ final class ComposeContainers {
         try {
             for (Container container : containers.get().listed()) {
                 Map<String, String> labels = container.record().getConfig().getLabelsMap();
-                if (isFromCompose(labels) && isRunning(container)) {
+                if (isFromCompose(labels) && ContainerStates.isRunning(container)) {
                     running.add(labels.getOrDefault(PROJECT, ""));
                 }
             }
@@ -75,13 +76,6 @@ final class ComposeContainers {
             projects = found;
             listener.run();
         }
-    }
-
-    private static boolean isRunning(Container container) {
-        return switch (container.record().getState().getStatus()) {
-            case RUNNING, PAUSED, RESTARTING -> true;
-            default -> false;
-        };
     }
 
     private static boolean isFromCompose(Map<String, String> labels) {

@@ -43,7 +43,6 @@ final class ServiceGroupCommands {
             if (turn == null) {
                 commands.accept(single);
             } else {
-
                 StackLock.admit(transaction, now, single);
                 transaction.put(
                         Kind.SERVICE, service.toBuilder().setPendingStop(turn).build());

@@ -2,6 +2,7 @@ package io.skep.control.data;
 
 import io.skep.common.volume.MountLabels;
 import io.skep.control.data.mount.ManagedBinds;
+import io.skep.control.data.mount.MountData;
 import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.mount.ProtectedMounts;
 import io.skep.control.data.mount.ServiceSlots;
@@ -53,6 +54,34 @@ public final class DataUsers {
     public static boolean haveStopped(ClusterState state, Collection<String> volumes, String nodeId) {
         return activeTasks(state, volumes)
                 .allMatch(task -> !task.getNodeId().equals(nodeId) && TaskStates.isStopped(state, task));
+    }
+
+    /** Returns the tasks that mount a volume on a node, and have not stopped. */
+    public static List<Task> runningOn(ClusterState state, String volume, String nodeId) {
+        return state.tasksOfNode(nodeId).stream()
+                .filter(task -> !TaskStates.isStopped(state, task) && mounts(task, volume, ""))
+                .toList();
+    }
+
+    /**
+     * Returns the tasks that mount a volume or a host path, and are shutting down. Reads all tasks.
+     *
+     * @param path empty for none
+     */
+    public static List<Task> stoppingTasks(ClusterState state, String volume, String path) {
+        return state.tasks().values().stream()
+                .filter(task ->
+                        !TaskStates.isDesired(task) && !TaskStates.isStopped(state, task) && mounts(task, volume, path))
+                .toList();
+    }
+
+    private static boolean mounts(Task task, String volume, String path) {
+        return NamedMount.of(task).stream().anyMatch(mount -> mount.name().equals(volume))
+                || (!path.isEmpty()
+                        && MountData.declared(task.getSpec()).stream()
+                                .map(MountData::name)
+                                .anyMatch(source -> source.startsWith("/")
+                                        && MountLabels.normalized(source).equals(MountLabels.normalized(path))));
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.skep.api.volume;
 
-import io.skep.common.volume.MountLabels;
-import io.skep.control.data.mount.NamedMount;
+import io.skep.control.data.DataUsers;
 import io.skep.control.model.TaskStates;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -23,8 +22,7 @@ final class StoppingTasks {
      */
     static ClusterState await(ClusterAccess cluster, String volume, String path) throws InterruptedException {
         ClusterState state = cluster.read();
-        List<String> ids = state.tasks().values().stream()
-                .filter(task -> !TaskStates.isDesired(task) && isRunning(state, task) && mounts(task, volume, path))
+        List<String> ids = DataUsers.stoppingTasks(state, volume, path).stream()
                 .map(Task::getId)
                 .toList();
         return ids.isEmpty()
@@ -32,20 +30,7 @@ final class StoppingTasks {
                 : cluster.awaitLocalState(
                         each -> ids.stream()
                                 .map(each.tasks()::get)
-                                .noneMatch(task -> task != null && isRunning(each, task)),
+                                .allMatch(task -> task == null || TaskStates.isStopped(each, task)),
                         TIMEOUT);
-    }
-
-    private static boolean isRunning(ClusterState state, Task task) {
-        return !task.getNodeId().isEmpty() && !TaskStates.isStopped(state, task);
-    }
-
-    private static boolean mounts(Task task, String volume, String path) {
-        return NamedMount.of(task).stream().anyMatch(mount -> mount.name().equals(volume))
-                || (!path.isEmpty()
-                        && task.getSpec().getContainer().getMountsList().stream()
-                                .anyMatch(mount -> mount.getSource().startsWith("/")
-                                        && MountLabels.normalized(mount.getSource())
-                                                .equals(MountLabels.normalized(path))));
     }
 }

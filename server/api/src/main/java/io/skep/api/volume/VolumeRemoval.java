@@ -11,7 +11,6 @@ import io.skep.control.data.DataRecords;
 import io.skep.control.data.DataUsers;
 import io.skep.control.data.activity.Activity;
 import io.skep.control.data.activity.ActivityKind;
-import io.skep.control.data.mount.NamedMount;
 import io.skep.control.data.volume.PeriodicCopies;
 import io.skep.control.data.volume.Replicas;
 import io.skep.control.data.volume.VolumeRecords;
@@ -195,7 +194,6 @@ final class VolumeRemoval {
     private void removeFrom(Node node) throws InterruptedException {
         VolumeRecord volume = state.volumes().get(name);
         if (volume != null) {
-
             if (PeriodicCopies.set(volume).hasTakeover()) {
                 throw new ApiException(409, "volume " + name + " is failing over; try again afterwards");
             } else if (keepers(volume).anyMatch(node.getId()::equals)
@@ -279,25 +277,17 @@ final class VolumeRemoval {
                 .cluster()
                 .awaitLocalState(
                         each -> {
-                            List<Task> users = users(each, node);
+                            List<Task> users = DataUsers.runningOn(each, name, node.getId());
                             return users.isEmpty() || users.stream().anyMatch(TaskStates::isDesired);
                         },
                         STOP_TIMEOUT);
-        List<Task> users = users(latest, node);
+        List<Task> users = DataUsers.runningOn(latest, name, node.getId());
         if (!users.isEmpty()) {
             throw new ApiException(
                     409,
                     "volume " + name + " is in use by task " + DisplayFormat.name(users.getFirst()) + " on node "
                             + DisplayFormat.name(node) + "; try again when it has stopped");
         }
-    }
-
-    private List<Task> users(ClusterState latest, Node node) {
-        return latest.tasksOfNode(node.getId()).stream()
-                .filter(task -> !TaskStates.isStopped(latest, task)
-                        && NamedMount.of(task).stream()
-                                .anyMatch(mount -> mount.name().equals(name)))
-                .toList();
     }
 
     private void delete(Node node) throws InterruptedException {

@@ -82,7 +82,6 @@ record SingleCopy(
 
     /** Returns null for data that a task on another node can do without. */
     private static @Nullable MountStorage counted(ClusterState state, Service service, Task task, MountData mount) {
-
         if (mount.isDisposable(service.getSpec().getAnnotations()) || isScratch(state, service, mount)) {
             return null;
         } else if (mount instanceof MountData.External external && external.isOnDevice()) {

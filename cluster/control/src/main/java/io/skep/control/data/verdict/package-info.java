@@ -1,7 +1,7 @@
 /**
  * Has standbys confirm that they could take over, and predicts what the loss of a node does to each app.
  *
- * <p>Start with {@link StandbyPlanner}, {@link LossPreview} and {@link Verdicts}. See
+ * <p>Start with {@link StandbyPlanner}, {@link LossPreview}, {@link Verdicts} and {@link ProtectionOutlook}. See
  * docs/internals/volumes.md#standby-checks-and-verdicts.
  */
 @NullMarked

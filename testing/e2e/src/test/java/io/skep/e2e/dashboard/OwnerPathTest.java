@@ -63,11 +63,17 @@ class OwnerPathTest {
               return send(url, { method, body, ...rest });
             };""";
 
+    /** A command is confirmed with its present plan, so that only the user's permissions can stop it. */
     private static final String REPEAT = """
+            const send = async (url, method, body) => (await fetch(url, { method, body, headers: { 'Content-Type': 'application/json' } })).text();
             const responses = [];
-            for (const { url, ...request } of JSON.parse(arguments[0])) {
-              const response = await fetch(url, { ...request, headers: { 'Content-Type': 'application/json' } });
-              responses.push(`${url} ${await response.text()}`);
+            for (let { url, method, body } of JSON.parse(arguments[0])) {
+              if (url.endsWith('commands/run')) {
+                const request = JSON.parse(body);
+                const preview = await send(url.replace(/run$/, 'preview'), method, JSON.stringify({ Commands: request.Commands }));
+                body = JSON.stringify({ ...request, Fingerprint: preview.match(/"Fingerprint":"([^"]*)"/)[1] });
+              }
+              responses.push(`${url} ${await send(url, method, body)}`);
             }
             return responses;""";
 

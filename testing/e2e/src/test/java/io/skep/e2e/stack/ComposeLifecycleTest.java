@@ -136,7 +136,8 @@ class ComposeLifecycleTest {
             skep("access disable").expect();
         }
 
-        String id = skep("service inspect diary_web --format {{.ID}}").expect();
+        String id = manager.docker("service", "inspect", "diary_web", "--format={{.ID}}")
+                .expect();
         assertThat(skep("access log").lines())
                 .filteredOn(line -> line.contains("diary"))
                 .map(line -> line.replaceAll(".*/(\\w+)\",\"object\":\"(.*?)\".*", "$1 $2"))

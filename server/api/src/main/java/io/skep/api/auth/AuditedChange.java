@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The action and the object of an entry in the audit log. */
-record AuditedChange(String route, String object) {
+record AuditedChange(String route, String object, boolean dryRun) {
     private static final int SERVICES_MAX = 1000;
 
     /** Returns the entries for a request. Call it before the request runs, which may remove the objects. */
@@ -20,16 +20,20 @@ record AuditedChange(String route, String object) {
         if (change == null || change.services().size() > SERVICES_MAX) {
             return List.of(new AuditedChange(
                     match.route(),
-                    AuditLog.describeTarget(cluster, match, body) + AuditLog.describeFile(match.route(), uri)));
-        }
-        if (change.dryRun()) {
-            return List.of();
+                    AuditLog.describeTarget(cluster, match, body) + AuditLog.describeFile(match.route(), uri),
+                    false));
         }
         // A search of the log finds what happened to a service, whether it changed alone or with others.
         String route = routeForOne(change.action());
         return change.services().stream()
-                .map(service -> new AuditedChange(route, AuditLog.describeObject(cluster, route, service)))
+                .map(service ->
+                        new AuditedChange(route, AuditLog.describeObject(cluster, route, service), change.dryRun()))
                 .toList();
+    }
+
+    /** A dry run changes nothing. If it is denied, its client never sends the change, so it stands for that attempt. */
+    boolean isRecorded(int status) {
+        return !dryRun || status == 403;
     }
 
     private static @Nullable ServiceChange serviceChange(byte[] body) {

@@ -159,7 +159,9 @@ public final class RequestAuthenticator {
         List<AuditedChange> changes = AuditedChange.of(node.cluster(), match, uri, body.toByteArray());
         Reply reply = handle(channel, method, uri, headers, handler);
         for (AuditedChange change : changes) {
-            audit.add(caller(channel), clientAddress(channel), change.route(), change.object(), reply.status());
+            if (change.isRecorded(reply.status())) {
+                audit.add(caller(channel), clientAddress(channel), change.route(), change.object(), reply.status());
+            }
         }
         return reply;
     }

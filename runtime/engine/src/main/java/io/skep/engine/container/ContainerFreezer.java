@@ -123,6 +123,11 @@ final class ContainerFreezer {
             awaitBriefPause();
             requireExecAllowed();
             start.run();
+        } catch (EngineException e) {
+            // containerd's task is deleted before the exit is recorded.
+            throw e.kind() == EngineException.Kind.NOT_FOUND && tasks.hasExited(stored.id())
+                    ? stored.notRunningFailure()
+                    : e;
         } finally {
             freezeLock.readLock().unlock();
         }

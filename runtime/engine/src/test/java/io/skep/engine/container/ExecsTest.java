@@ -7,6 +7,7 @@ import io.skep.common.EngineEvent;
 import io.skep.common.EngineException;
 import io.skep.common.EngineException.Kind;
 import io.skep.common.container.OutputStreamKind;
+import io.skep.containerd.ContainerdTasks;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ExecConfig;
 import io.skep.engine.record.HostConfig;
@@ -17,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardWatchEventKinds;
 import java.nio.file.WatchService;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -110,6 +113,26 @@ final class ExecsTest {
         int code = exec.exit().get(60, TimeUnit.SECONDS);
         heard.ended.get(60, TimeUnit.SECONDS);
         return code;
+    }
+
+    @Test
+    void anExecThatMeetsTheExitOfItsContainerIsToldThatItIsNotRunning() throws Exception {
+        Exec exec = engine.execs().create(container, command("true").build());
+        // Without a permit, the exit is not recorded yet.
+        List<OperationLimit.Permit> permits = new ArrayList<>();
+        for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
+            permits.add(engine.instance.context.cleanups().acquire());
+        }
+        ContainerdTasks tasks = new ContainerdTasks(engine.instance.context.containerd(), Duration.ofMinutes(1));
+        tasks.kill(container.id(), "", SignalNames.KILL, false);
+        tasks.await(container.id(), "");
+        tasks.delete(container.id());
+
+        assertThatThrownBy(() -> exec.start(0, 0))
+                .isInstanceOfSatisfying(
+                        EngineException.class, e -> assertThat(e.kind()).isEqualTo(Kind.CONFLICT))
+                .hasMessageContaining("is not running");
+        permits.forEach(OperationLimit.Permit::close);
     }
 
     /** Health checks would otherwise keep an SD card busy with the file system's journal. */

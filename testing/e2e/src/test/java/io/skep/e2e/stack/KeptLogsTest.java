@@ -32,7 +32,8 @@ class KeptLogsTest {
             worker.startWithContainers();
             docker.start(EngineKind.DOCKER);
             lab.hosts().forEach(host -> host.load(lab.image()));
-            swarm.init(manager, "--task-history-limit=2");
+            // The worker keeps its task only if it is back before it counts as down.
+            swarm.init(manager, "--task-history-limit=2", "--dispatcher-heartbeat=60s");
             swarm.join(worker, "worker");
             swarm.join(docker, "worker");
 

@@ -19,10 +19,12 @@ import io.skep.engine.record.VolumeOptions;
 import io.skep.engine.volume.DockerEngineVolumes;
 import io.skep.engine.volume.ReplicaData;
 import io.skep.engine.volume.VolumeGeneration;
+import io.skep.engine.volume.VolumeStaging;
 import io.skep.engine.volume.Volumes;
 import io.skep.wire.AnonymousVolume;
 import io.skep.wire.Task;
 import io.skep.wire.VolumeClaim;
+import io.skep.wire.VolumeRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -209,11 +211,21 @@ public final class TaskVolumes {
                             ? "volume " + claim.getName() + " is still replicated on this node"
                             : "waiting for this node to mount the replicated volume " + claim.getName());
         }
-        VolumeGeneration mark = volume == null ? null : VolumeGeneration.of(volume);
         VolumeClaims.require(
                 claim,
                 volume != null && !VolumeGeneration.hasLostData(volume),
-                mark != null && mark.uid().equals(claim.getUid()) ? mark.number() : 0);
+                volume == null ? 0 : generation(claim, volume));
+    }
+
+    /** An empty copy of a new volume, such as a failed conversion leaves, is as good as none and has no generation. */
+    private static long generation(VolumeClaim claim, Volume volume) throws IOException {
+        VolumeGeneration mark = VolumeGeneration.of(volume);
+        if (mark == null || !mark.uid().equals(claim.getUid()) || VolumeGeneration.hasLostData(volume)) {
+            return 0;
+        }
+        return claim.getData() == VolumeRecord.Data.NEW && VolumeStaging.isEmpty(Path.of(volume.getMountpoint()))
+                ? 0
+                : mark.number();
     }
 
     private @Nullable Volume find(String name) {

@@ -172,11 +172,14 @@ public final class Replicas {
 
     /** Unlike {@link VolumeRecords#withOwner}, this keeps the replicas, and leaves no stale copy. */
     public static VolumeRecord nextGeneration(ClusterState state, VolumeRecord volume, String ownerId) {
+        // A task that never became healthy may have written to the copy, which has the former generation's mark.
+        boolean unused =
+                volume.getData() == VolumeRecord.Data.NEW && volume.getStartedGeneration() != volume.getGeneration();
         return VolumeRecords.withoutCopy(volume, ownerId).toBuilder()
                 .setNodeId(ownerId)
                 .setNodeName(VolumeRecords.nodeName(state, ownerId))
                 .setGeneration(RestoredVolumes.nextGeneration(volume))
-                .setData(volume.getData() == VolumeRecord.Data.NEW ? VolumeRecord.Data.NEW : VolumeRecord.Data.ADOPTED)
+                .setData(unused ? VolumeRecord.Data.NEW : VolumeRecord.Data.ADOPTED)
                 .build();
     }
 

@@ -125,6 +125,17 @@ final class ReplicatedVolumesTest {
         assertThat(findings()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theNextGenerationOfANewVolumeAdoptsTheCopyOnWhichATaskBeganToStart(boolean began) {
+        VolumeRecord volume = VolumeRecord.newBuilder()
+                .setGeneration(1)
+                .setStartedGeneration(began ? 1 : 0)
+                .build();
+        assertThat(Replicas.nextGeneration(cluster().state(), volume, "a").getData())
+                .isEqualTo(began ? VolumeRecord.Data.ADOPTED : VolumeRecord.Data.NEW);
+    }
+
     @Test
     void theTasksOfAGroupStopOnceForItsConversion() {
         nodes.deploy("db", "pinned", "data", "wal");

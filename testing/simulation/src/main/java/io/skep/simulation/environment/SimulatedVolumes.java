@@ -2,6 +2,7 @@ package io.skep.simulation.environment;
 
 import io.skep.wire.VolumeClaim;
 import io.skep.wire.VolumeMark;
+import io.skep.wire.VolumeRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -58,9 +59,12 @@ public final class SimulatedVolumes {
                     write, content().uid(), content().generation(), content().checkpoints()));
         }
 
-        /** Returns its generation of a claim's record, or 0. */
+        /** Returns its generation of a claim's record, or 0. As on a real node, the mark in a replica is not read. */
         default long generation(VolumeClaim claim) {
-            return content().uid().equals(claim.getUid()) ? content().generation() : 0;
+            boolean unused = claim.getData() == VolumeRecord.Data.NEW && lastWrite() == 0;
+            return replicaId().isEmpty() && !unused && content().uid().equals(claim.getUid())
+                    ? content().generation()
+                    : 0;
         }
 
         default void mark(VolumeClaim claim) {

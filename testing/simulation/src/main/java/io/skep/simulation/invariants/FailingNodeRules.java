@@ -82,6 +82,7 @@ final class FailingNodeRules {
         for (Node node : change.after().nodes().values()) {
             int unseen = unseenEnds.getOrDefault(Key.of(task, node.getId()), 0);
             if (failures(task, node.getId()).size() + unseen < FAILURES_MAX
+                    && !VolumePredicates.preferItsNode(change.before(), task, node)
                     && PendingTaskCheck.canRun(change.before(), node, task)
                     && PendingTaskCheck.canRun(change.after(), node, task)) {
                 throw verdict.violation(

@@ -78,6 +78,20 @@ public final class VolumePredicates {
                                         && writes(other, name)));
     }
 
+    /** Returns whether a task's node, unlike another, has the architecture of a shared volume's last writer. */
+    static boolean preferItsNode(ClusterState state, Task task, Node other) {
+        String own = architecture(state, task.getNodeId());
+        return !own.equals(architecture(state, other.getId()))
+                && records(state, task).stream()
+                        .filter(volume -> writtenShared(task).contains(volume.getName()))
+                        .anyMatch(volume -> own.equals(architecture(state, volume.getNodeId())));
+    }
+
+    private static String architecture(ClusterState state, String nodeId) {
+        Node node = state.nodes().get(nodeId);
+        return node == null ? "" : node.getDescription().getPlatform().getArchitecture();
+    }
+
     /** Returns whether a task may stay on a drained node, because its volumes are to be moved from there. */
     static boolean awaitsMove(ClusterState state, Task task) {
         Node node = state.nodes().get(task.getNodeId());

@@ -4,16 +4,22 @@ import io.skep.common.json.JsonView;
 import io.skep.common.volume.MountLabels;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Turns an inspected container into the requests that create it on another engine. */
 public final class ContainerRequests {
     private static final Set<String> ORDINARY_RUNTIMES = Set.of("runc", "crun", "io.containerd.runc.v2");
     private static final int SHORT_ID = 12;
+    private static final String COMPOSE_IMAGE = "com.docker.compose.image";
+
+    /** From version 5.4 on, Compose records an image's manifest if the engine lists one. */
+    private static final Pattern BY_MANIFEST = Pattern.compile("v?(5\\.([4-9]|\\d\\d)|[6-9]\\.|\\d\\d+\\.).*");
 
     private final DockerSnapshot source;
     private final JsonView container;
@@ -25,10 +31,16 @@ public final class ContainerRequests {
 
     /** Creates the container with all its networks, and returns its ID. */
     public String create(ApiClient engine, String image) throws IOException {
-        String id = engine.post(
-                        "/containers/create?name=" + ApiRequest.encode(DockerSnapshot.name(container)), creation(image))
+        Map<String, @Nullable Object> request = creation(image);
+        relabel(request, engine, image);
+        String id = engine.post("/containers/create?name=" + ApiRequest.encode(DockerSnapshot.name(container)), request)
                 .text("Id");
-        // Before API 1.44, a container is created with one network.
+        connectOtherNetworks(engine, id);
+        return id;
+    }
+
+    /** Before API 1.44, a container is created with one network. */
+    public void connectOtherNetworks(ApiClient engine, String id) throws IOException {
         for (var endpoint : endpoints().entrySet()) {
             if (!endpoint.getKey().equals(networkMode())) {
                 engine.post(
@@ -36,7 +48,6 @@ public final class ContainerRequests {
                         Map.of("Container", id, "EndpointConfig", endpoint.getValue()));
             }
         }
-        return id;
     }
 
     /** Returns the body of {@code POST /containers/create}. It keeps the host name, which some data depends on. */
@@ -59,6 +70,31 @@ public final class ContainerRequests {
             request.put("NetworkingConfig", Map.of("EndpointsConfig", Map.of(mode, endpoint)));
         }
         return request;
+    }
+
+    /**
+     * Corrects the label by which Compose recognizes a container's image, because an image's ID depends on the kind of
+     * image store. Otherwise the next {@code docker compose up} would recreate the container.
+     */
+    public void relabel(Map<String, @Nullable Object> request, ApiClient engine, String image) throws IOException {
+        Map<String, String> labels = container.texts("Config", "Labels");
+        if (labels.containsKey(COMPOSE_IMAGE)) {
+            boolean byManifest = BY_MANIFEST
+                    .matcher(labels.getOrDefault("com.docker.compose.version", ""))
+                    .matches();
+            JsonView found = engine.get("/images/" + image + "/json?manifests=1");
+            labels.put(
+                    COMPOSE_IMAGE,
+                    found.list("Manifests").stream()
+                            .filter(manifest ->
+                                    byManifest && manifest.text("Kind").equals("image") && manifest.flag("Available"))
+                            .min(Comparator.comparing(
+                                    manifest -> !manifest.text("ImageData", "Platform", "architecture")
+                                            .equals(found.text("Architecture"))))
+                            .map(manifest -> manifest.text("ID"))
+                            .orElse(found.text("Id")));
+            request.put("Labels", labels);
+        }
     }
 
     private Map<String, @Nullable Object> hostConfig() {

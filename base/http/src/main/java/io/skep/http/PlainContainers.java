@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -51,6 +52,15 @@ public final class PlainContainers {
             dependencies(container).forEach(name -> add(source.container(name), pending));
             ordered.add(container);
         }
+    }
+
+    /** Selects the containers of Compose projects too, for a host on which Compose keeps running them. */
+    public static PlainContainers withProjects(DockerSnapshot source, Predicate<JsonView> selected) {
+        return new PlainContainers(
+                source,
+                source.containers().stream()
+                        .filter(container -> !DockerSnapshot.isOneOff(container) && selected.test(container))
+                        .toList());
     }
 
     public DockerSnapshot source() {

@@ -15,6 +15,7 @@ final class HelpLayout {
             new Section(
                     "Daily use",
                     List.of(
+                            "app",
                             "compose",
                             "status",
                             "why",

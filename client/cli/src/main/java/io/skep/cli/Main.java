@@ -2,6 +2,7 @@ package io.skep.cli;
 
 import io.skep.cli.access.AccessCommand;
 import io.skep.cli.address.AddressCommand;
+import io.skep.cli.app.AppCommand;
 import io.skep.cli.backup.BackupCommand;
 import io.skep.cli.backup.RestoreCommand;
 import io.skep.cli.certs.CertsCommand;
@@ -121,8 +122,8 @@ public final class Main implements Runnable {
                 .setErr(terminal.err())
                 .setUsageHelpAutoWidth(true)
                 // An argument such as @data.json belongs to the command in the container.
-                .setExpandAtFiles(
-                        raw.isLocal() && !Set.of("exec", "run", "cp", "compose").contains(selected))
+                .setExpandAtFiles(raw.isLocal()
+                        && !Set.of("exec", "run", "cp", "compose", "app").contains(selected))
 
                 // A context may be named "backup" or "cluster".
                 .setAllowSubcommandsAsOptionParameters(true)
@@ -143,6 +144,7 @@ public final class Main implements Runnable {
         all.put("user", () -> UserCommand.commandLine(terminal));
         all.put("access", () -> AccessCommand.commandLine(terminal));
         all.put("address", () -> AddressCommand.commandLine(terminal));
+        all.put("app", () -> AppCommand.commandLine(raw, words -> run(raw, words.toArray(String[]::new))));
         all.put("backup", () -> BackupCommand.commandLine(terminal));
         all.put("certs", () -> CertsCommand.commandLine(terminal));
         all.put("cluster", () -> ClusterCommand.commandLine(raw));

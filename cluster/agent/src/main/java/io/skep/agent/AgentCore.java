@@ -335,6 +335,7 @@ public final class AgentCore {
                     .clearUnconfirmedTasks()
                     .clearDevices()
                     .clearComposeProjects()
+                    .clearProjects()
                     .clearBackendFailures()
                     .build();
         }

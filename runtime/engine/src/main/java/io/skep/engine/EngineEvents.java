@@ -9,8 +9,14 @@ import java.util.function.Consumer;
 public final class EngineEvents {
     private final List<Consumer<EngineEvent>> listeners = new CopyOnWriteArrayList<>();
 
+    /** Ends the calls of a listener. */
+    public interface Listening extends AutoCloseable {
+        @Override
+        void close();
+    }
+
     /** Calls the listener for each event from now on, until the returned object is closed. */
-    public AutoCloseable listen(Consumer<EngineEvent> listener) {
+    public Listening listen(Consumer<EngineEvent> listener) {
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }

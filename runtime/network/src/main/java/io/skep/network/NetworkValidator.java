@@ -43,8 +43,10 @@ final class NetworkValidator {
         this.defaultOptions = defaultOptions;
     }
 
-    /** Returns the record for a request, with defaults and subnets filled in. */
-    NetworkRecord toRecord(CreateNetwork request) throws IOException {
+    /**
+     * Returns the record for a request, with defaults and subnets filled in. It gets a new ID if {@code id} is empty.
+     */
+    NetworkRecord toRecord(CreateNetwork request, String id) throws IOException {
         String name = request.getName().strip();
         checkName(name);
         String driver = driver(request);
@@ -68,6 +70,9 @@ final class NetworkValidator {
                 .putAllOptions(request.getConfigOnly() ? Map.of() : defaultOptions.getOrDefault(driver, Map.of()))
                 .putAllOptions(request.getOptionsMap())
                 .putAllLabels(request.getLabelsMap());
+        if (!id.isEmpty()) {
+            record.setId(id);
+        }
         String from = request.getConfigFrom().getNetwork();
         if (!from.isEmpty()) {
             NetworkRecord source = store.require(from).record();

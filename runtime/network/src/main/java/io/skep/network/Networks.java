@@ -268,7 +268,7 @@ public final class Networks implements AutoCloseable {
 
     /** Creates a network and returns its id. */
     public String create(CreateNetwork request) {
-        return create(request, "");
+        return create(request, "", "");
     }
 
     /** Creates the local instance of a swarm network, unless it exists. */
@@ -276,8 +276,38 @@ public final class Networks implements AutoCloseable {
         lock.lock();
         try {
             if (store.byId(id) == null) {
-                create(request, id);
+                create(request, "", id);
             }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Creates a local network with the ID that it had under another engine, unless it exists. */
+    public void createAs(String id, CreateNetwork request) {
+        lock.lock();
+        try {
+            if (store.byId(id) == null) {
+                create(request, id, "");
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Gives the default bridge another interface from the next start on, and returns the one that is then unused. */
+    public Optional<String> renameDefaultBridge(String link) throws IOException {
+        lock.lock();
+        try {
+            NetworkRecord bridge = all().stream()
+                    .filter(each -> each.getName().equals(LocalNetwork.BRIDGE))
+                    .findFirst()
+                    .orElse(null);
+            if (bridge == null || bridge.getLinkOfOthers() || bridge.getLink().equals(link)) {
+                return Optional.empty();
+            }
+            store.put(new LocalNetwork(bridge.toBuilder().setLink(link).build()));
+            return Optional.of(bridge.getLink());
         } finally {
             lock.unlock();
         }
@@ -421,11 +451,14 @@ public final class Networks implements AutoCloseable {
         return dataPath;
     }
 
-    /** @param swarmId empty for a local network */
-    private String create(CreateNetwork request, String swarmId) {
+    /**
+     * @param formerId empty for a new ID
+     * @param swarmId empty for a local network
+     */
+    private String create(CreateNetwork request, String formerId, String swarmId) {
         lock.lock();
         try {
-            NetworkRecord local = validator.toRecord(request);
+            NetworkRecord local = validator.toRecord(request, formerId);
             NetworkRecord record = swarmId.isEmpty()
                     ? local
                     : local.toBuilder().setId(swarmId).setScope(SCOPE_SWARM).build();

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.BlockingClientCall;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.skep.api.app.ProjectActionEndpoints;
 import io.skep.api.backend.EngineProvider;
 import io.skep.api.distribution.RegistryReplicationEndpoints;
 import io.skep.api.engine.BuildEndpoints;
@@ -62,6 +63,7 @@ public final class NodeCallHandler {
         new BuildEndpoints(engineProvider, null).addBuildKitEndpoints(forManagers);
         new LocalVolumeEndpoints(engineProvider).addTo(forManagers);
         DaemonLogEndpoints.addLocalTo(forManagers);
+        ProjectActionEndpoints.addToNode(forManagers, engineProvider);
         new LocalUsageEndpoint(engine, dataRoot).addTo(forManagers);
         UsageHistoryEndpoints.addToNode(forManagers, usage);
         new RegistryReplicationEndpoints(engineProvider).addTo(forManagers);

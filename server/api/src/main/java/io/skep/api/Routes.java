@@ -1,6 +1,8 @@
 package io.skep.api;
 
 import io.skep.api.app.AppEndpoints;
+import io.skep.api.app.ProjectActionEndpoints;
+import io.skep.api.app.ProjectNameEndpoints;
 import io.skep.api.auth.AccessEndpoints;
 import io.skep.api.auth.AuditLog;
 import io.skep.api.auth.AuthorizationFilter;
@@ -21,6 +23,7 @@ import io.skep.api.engine.ContainerEndpoints;
 import io.skep.api.engine.ContainerFileEndpoints;
 import io.skep.api.engine.ExecEndpoints;
 import io.skep.api.engine.ImageEndpoints;
+import io.skep.api.engine.ImportEndpoints;
 import io.skep.api.engine.PinnedElsewhere;
 import io.skep.api.engine.PortForwardEndpoint;
 import io.skep.api.engine.StatsEndpoints;
@@ -315,6 +318,8 @@ public final class Routes {
                         node, engineProvider.engineOrNull(), ResticDirectories.of(engine.dataRoot(), engine.execRoot()))
                 .addTo(router);
         new NodeEndpoints(clusterProvider).addTo(router);
+        new ProjectActionEndpoints(clusterProvider, engineProvider).addTo(router);
+        new ProjectNameEndpoints(clusterProvider).addTo(router);
         new ServiceEndpoints(clusterProvider, surveyor).addTo(router);
         new JobEndpoints(clusterProvider).addTo(router);
         new StackCheckEndpoints(clusterProvider, surveyor.dataChanges()).addTo(router);
@@ -340,6 +345,7 @@ public final class Routes {
         addContainers(router, engineProvider);
         new VolumeEndpoints(engineProvider, node, pinned).addTo(router);
         new ImageEndpoints(engineProvider).addTo(router);
+        new ImportEndpoints(engineProvider).addTo(router);
         new BuildEndpoints(engineProvider, new ClusterBuildNodes(node)).addTo(router);
         UnsupportedEndpoints.addTo(router);
         return router;

@@ -377,6 +377,7 @@ final class RunningNode implements AutoCloseable {
         }
         if (executor != null) {
             executor.describeStorage(description, location.current().advertise().host());
+            executor.describeProjects(description);
         }
         return HostReport.addTo(description, settings.conditions())
                 .addAllAddresses(
@@ -387,7 +388,6 @@ final class RunningNode implements AutoCloseable {
                                 .map(Subnet::text)
                                 .toList())
                 .setDevices(executor == null ? NodeDevices.getDefaultInstance() : executor.devices())
-                .addAllComposeProjects(executor == null ? List.of() : executor.composeProjects())
                 .addAllStandbyChecks(executor == null ? List.of() : executor.standbyChecks())
                 .setStartMillis((int) settings.startTime().toMillis())
                 .setAnswersNames(settings.lanNames() != null)

@@ -19,6 +19,7 @@ import io.skep.control.status.explain.FindingSubjects;
 import io.skep.control.status.explain.FloatingAddressStatus;
 import io.skep.control.status.explain.FollowFindings;
 import io.skep.control.status.explain.ImageUpdateFindings;
+import io.skep.control.status.explain.ProjectFindings;
 import io.skep.control.status.explain.ProxyStatus;
 import io.skep.control.status.explain.RebootFindings;
 import io.skep.control.status.explain.RecentDeployments;
@@ -55,6 +56,7 @@ public final class ClusterFindings {
         findings.addAll(unprotectedData(state, visible, administrator));
         findings.addAll(FollowFindings.of(state, visible));
         findings.addAll(ImageUpdateFindings.of(state, visible, now));
+        findings.addAll(ProjectFindings.of(state, visible, now));
         findings.addAll(failingChannels(visible));
         if (administrator) {
             findings.addAll(RebootFindings.of(state));
@@ -79,6 +81,7 @@ public final class ClusterFindings {
             }
         }
         findings.addAll(ofFeatures(state, state, true, now));
+        findings.addAll(ProjectFindings.unresolved(state, now));
         findings.replaceAll(new RecentDeployments(state, state, now)::addTo);
         return findings;
     }

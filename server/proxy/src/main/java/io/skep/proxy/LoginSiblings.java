@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the names whose scripts may call each other through the login: those that have a login, and belong wholly to
- * one stack, or to one service outside a stack. Wildcards and devices have no siblings.
+ * one stack or project, or to one service outside a stack. Wildcards and devices have no siblings.
  */
 final class LoginSiblings {
     /** A list must fit into a runtime command, and into a response. Further names need a visit of their own. */
@@ -56,6 +56,10 @@ final class LoginSiblings {
 
     /** A stack's name may be any text. */
     private static String app(ProxyRoute route) {
+        if (route.hasProject()) {
+            return HaproxySetup.hash(
+                    route.getProject().getNodeId() + "\0" + route.getProject().getProject());
+        }
         return route.getStack().isEmpty() ? route.getServiceId() : HaproxySetup.hash(route.getStack());
     }
 

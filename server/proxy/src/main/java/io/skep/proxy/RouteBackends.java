@@ -1,5 +1,6 @@
 package io.skep.proxy;
 
+import io.skep.common.network.Subnet;
 import io.skep.network.service.ProxyBackend;
 import io.skep.wire.ProxyRoute;
 import java.util.HashMap;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Groups routes into backends: those with the same service, port and way of balancing share one. */
 final class RouteBackends {
@@ -16,6 +18,9 @@ final class RouteBackends {
     static String id(ProxyRoute route) {
         if (route.getDirect()) {
             return route.getServiceId() + "/direct/" + route.getPort() + "/" + route.getUrl();
+        }
+        if (route.hasProject()) {
+            return route.getServiceId() + "/" + route.getProject().getTunnelPort();
         }
         return route.getServiceId()
                 + (route.getExtraPort() ? "/" + route.getPort() : "")
@@ -34,9 +39,18 @@ final class RouteBackends {
                             backend.block(),
                             backend.targetPort(),
                             route.getExtraPort(),
-                            route.getOptions().getSticky()));
+                            route.getOptions().getSticky(),
+                            standalone(route)));
         }
         return backends;
+    }
+
+    private static ProxyBackend.@Nullable Standalone standalone(ProxyRoute route) {
+        return route.hasProject()
+                ? new ProxyBackend.Standalone(
+                        Subnet.address(route.getProject().getNodeAddress()),
+                        route.getProject().getTunnelPort())
+                : null;
     }
 
     static Map<String, ProxyBackend> without(

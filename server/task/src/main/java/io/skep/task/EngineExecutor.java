@@ -55,6 +55,7 @@ import io.skep.task.network.ContainerAttachments;
 import io.skep.task.network.NodeNetworkConfigurer;
 import io.skep.task.network.TaskNetworks;
 import io.skep.task.observer.ObserverContext;
+import io.skep.task.project.ProjectReporter;
 import io.skep.wire.Config;
 import io.skep.wire.LogSubscriptionOptions;
 import io.skep.wire.NodeDescription;
@@ -70,6 +71,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -112,7 +114,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     private final ImageKeeper imageKeeper;
     private final Supplier<List<String>> volumeDrivers;
     private final DeviceMonitor devices;
-    private final ComposeContainers composeContainers;
+    private final ProjectReporter projects;
     private final Consumer<ImagePeers> peers;
     private final Supplier<TaskNode> node;
     private final TaskFiles files;
@@ -228,7 +230,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         this.imageKeeper = new ImageKeeper(spareImages, volumesDirectory.resolveSibling("kept-images"));
         this.volumeDrivers = volumeDrivers;
         this.devices = devices;
-        this.composeContainers = new ComposeContainers(containers);
+        this.projects = new ProjectReporter(containers, networks, InstantSource.system());
         this.peers = peers;
         this.node = node;
         this.files = new TaskFiles(filesDirectory);
@@ -242,7 +244,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     }
 
     private void onEvent(EngineEvent event) {
-        composeContainers.onEvent(event);
+        projects.onEvent(event);
         imageKeeper.onEvent(event);
         starts.forEach(Semaphore::release);
         watchers.getOrDefault(event.id(), List.of()).forEach(Runnable::run);
@@ -283,8 +285,8 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     }
 
     @Override
-    public List<String> composeProjects() {
-        return composeContainers.projects();
+    public void describeProjects(NodeDescription.Builder description) {
+        projects.describe(description);
     }
 
     @Override
@@ -299,7 +301,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
 
     @Override
     public void setDescriptionListener(Runnable listener) {
-        composeContainers.setListener(listener);
+        projects.setListener(listener);
         imageKeeper.setListener(listener);
         replicas.probe().setListener(listener);
         devices.setListener(listener);
@@ -367,6 +369,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
     @Override
     public void configureNode(NodeAddresses addresses, NetworkAttacher networkPlaces, ManagerConnector managers) {
         connector = managers;
+        projects.setNodeId(addresses.nodeId());
         sharedVolumes.setManagers(managers);
         sourceLeases.setManagers(managers);
         leaseGuard.setAddress(new InetSocketAddress(addresses.listen(), ReplicaPorts.LEASE));
@@ -611,6 +614,7 @@ public final class EngineExecutor implements TaskExecutor, AutoCloseable {
         sharedVolumes.close();
         sourceLeases.close();
         standby.setDuties(List.of());
+        projects.close();
         subscription.close();
     }
 }

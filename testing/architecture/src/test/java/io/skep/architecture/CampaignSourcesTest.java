@@ -17,15 +17,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code bin/lib/run-e2e-main} compiles the long campaigns without the test libraries, and no other test runs it. */
 class CampaignSourcesTest {
-    private static final Path SOURCES = Project.ROOT.resolve("testing/e2e/src/test/java");
+    private static final Path SOURCES = Checkout.ROOT.resolve("testing/e2e/src/test/java");
     private static final Pattern MAIN_CLASS = Pattern.compile("run-e2e-main\" (\\w+)\\.(\\w+)");
 
     @Test
     void compileWithoutTestLibraries(@TempDir Path classes) throws IOException {
         List<String> campaigns;
-        try (Stream<Path> scripts = Files.list(Project.ROOT.resolve("bin"))) {
+        try (Stream<Path> scripts = Files.list(Checkout.ROOT.resolve("bin"))) {
             campaigns = scripts.filter(Files::isRegularFile)
-                    .flatMap(script -> MAIN_CLASS.matcher(Project.read(script)).results())
+                    .flatMap(script -> MAIN_CLASS.matcher(Checkout.read(script)).results())
                     .map(match -> SOURCES + "/io/skep/e2e/" + match.group(1) + "/" + match.group(2) + ".java")
                     .toList();
         }
@@ -40,7 +40,7 @@ class CampaignSourcesTest {
                 "-cp",
                 classPath,
                 "-sourcepath",
-                SOURCES + ":" + Project.ROOT.resolve("server/api/src/test/java"));
+                SOURCES + ":" + Checkout.ROOT.resolve("server/api/src/test/java"));
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
 
         int status = ToolProvider.getSystemJavaCompiler()

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ChangedTestsTest {
     private static final String TABLE = "testing/e2e/areas";
 
-    private final List<List<String>> rows = Project.read(Project.ROOT.resolve(TABLE))
+    private final List<List<String>> rows = Checkout.read(Checkout.ROOT.resolve(TABLE))
             .lines()
             .filter(line -> !line.isBlank() && !line.startsWith("#"))
             .map(line -> List.of(line.split(" +")))
@@ -27,9 +27,9 @@ class ChangedTestsTest {
 
     @Test
     void eachPathAndAreaExists() {
-        Path areas = Project.ROOT.resolve("testing/e2e/src/test/java/io/skep/e2e");
+        Path areas = Checkout.ROOT.resolve("testing/e2e/src/test/java/io/skep/e2e");
         assertThat(rows).allSatisfy(row -> {
-            assertThat(Project.ROOT.resolve(row.getFirst())).exists();
+            assertThat(Checkout.ROOT.resolve(row.getFirst())).exists();
             assertThat(row.subList(1, row.size()))
                     .isNotEmpty()
                     .allSatisfy(area -> assertThat(areas.resolve(area)).isDirectory());
@@ -40,7 +40,7 @@ class ChangedTestsTest {
     void eachProductModuleHasAnArea() {
         assertThat(rows.stream().map(List::getFirst))
                 .as("add the module to " + TABLE)
-                .containsAll(Project.modules().stream()
+                .containsAll(Checkout.modules().stream()
                         .filter(module -> !module.startsWith("testing/"))
                         .toList());
     }
@@ -89,14 +89,14 @@ class ChangedTestsTest {
                 "$1" HEAD~ | sort
                 """;
 
-        assertThat(run(script, Project.ROOT.resolve("bin/lib/lint-changed").toString()))
+        assertThat(run(script, Checkout.ROOT.resolve("bin/lib/lint-changed").toString()))
                 .isEqualTo("a/Added.java,a/Edited.java,a/Untracked.java,b/MovedAndEdited.java");
     }
 
     private void createRepository() throws IOException, InterruptedException {
         run(
                 "(cd \"$1\" && cp --parents pom.xml \"$2\" \"$OLDPWD\") && git init -qb main && commit",
-                Project.ROOT.toString(),
+                Checkout.ROOT.toString(),
                 TABLE);
     }
 
@@ -108,7 +108,7 @@ class ChangedTestsTest {
                 "bash",
                 "-c",
                 functions + script,
-                Project.ROOT.resolve("bin/lib/test-changed").toString());
+                Checkout.ROOT.resolve("bin/lib/test-changed").toString());
         builder.command().addAll(List.of(arguments));
         Process process =
                 builder.directory(repository.toFile()).redirectErrorStream(true).start();

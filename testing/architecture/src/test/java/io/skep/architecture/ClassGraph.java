@@ -44,9 +44,9 @@ final class ClassGraph {
     private final List<Reference> references = new ArrayList<>();
 
     ClassGraph() {
-        for (String module : Project.modules()) {
-            Path sources = Project.ROOT.resolve(module).resolve("src/main/java");
-            for (Path source : Project.files(sources, ".java")) {
+        for (String module : Checkout.modules()) {
+            Path sources = Checkout.ROOT.resolve(module).resolve("src/main/java");
+            for (Path source : Checkout.files(sources, ".java")) {
                 String name = sources.relativize(source).toString().replace(".java", "");
                 if (!name.endsWith("package-info")) {
                     types.put(name, new MainClass(module, name));
@@ -54,9 +54,9 @@ final class ClassGraph {
             }
         }
         Map<String, Set<String>> used = new TreeMap<>();
-        for (String module : Project.modules()) {
-            Path classes = Project.ROOT.resolve(module).resolve("target/classes");
-            for (Path file : Project.files(classes, ".class")) {
+        for (String module : Checkout.modules()) {
+            Path classes = Checkout.ROOT.resolve(module).resolve("target/classes");
+            for (Path file : Checkout.files(classes, ".class")) {
                 String name = classes.relativize(file).toString().split("[$.]", 2)[0];
                 if (types.containsKey(name)) {
                     used.computeIfAbsent(name, _ -> new TreeSet<>()).addAll(classNames(file));

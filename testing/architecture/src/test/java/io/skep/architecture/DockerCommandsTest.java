@@ -30,14 +30,15 @@ class DockerCommandsTest {
     @Test
     void hintsNameCommandsOfSkep() {
         List<String> found = new ArrayList<>();
-        List<Path> sources = Project.modules().stream()
+        List<Path> sources = Checkout.modules().stream()
                 .filter(module -> !module.startsWith("testing/"))
                 .flatMap(module -> Stream.of(".java", ".js", ".txt")
-                        .flatMap(suffix -> Project.files(Project.ROOT.resolve(module + "/src/main"), suffix).stream()))
+                        .flatMap(
+                                suffix -> Checkout.files(Checkout.ROOT.resolve(module + "/src/main"), suffix).stream()))
                 .filter(file -> !SOURCES_ABOUT_DOCKER.matcher(file.toString()).matches())
                 .toList();
         for (Path source : sources) {
-            List<String> lines = Project.read(source).lines().toList();
+            List<String> lines = Checkout.read(source).lines().toList();
             for (int i = 0; i < lines.size(); i++) {
                 String line = lines.get(i).strip();
                 if (REPLACED.matcher(line).find()
@@ -58,11 +59,12 @@ class DockerCommandsTest {
     void userPagesNameCommandsOfSkep() {
         List<String> found = new ArrayList<>();
         List<Path> pages = Stream.of("getting-started", "guides", "operations")
-                .flatMap(part -> Project.files(Project.ROOT.resolve("docs/" + part), ".md").stream())
+                .flatMap(part -> Checkout.files(Checkout.ROOT.resolve("docs/" + part), ".md").stream())
                 .filter(page -> !PAGES_ABOUT_DOCKER.contains(page.getFileName().toString()))
                 .toList();
         for (Path page : pages) {
-            for (String section : Project.read(page).replaceAll("<!--.*-->", "").split("\n##", -1)) {
+            for (String section :
+                    Checkout.read(page).replaceAll("<!--.*-->", "").split("\n##", -1)) {
                 if (!section.matches("(?s).*docker`?\\s+CLI.*")) {
                     section.lines()
                             .filter(line -> REPLACED.matcher(line).find()

@@ -23,25 +23,25 @@ import org.junit.jupiter.api.Test;
 
 /** Loads the files of {@code examples/home-cluster}. {@code HomeClusterFaultsTest} runs them. */
 class ExampleFilesTest {
-    private static final Path EXAMPLE = Project.ROOT.resolve("examples/home-cluster");
+    private static final Path EXAMPLE = Checkout.ROOT.resolve("examples/home-cluster");
 
     @Test
     void theClusterFileNeedsOnlyTheCredentialsOfItsReadme() throws IOException {
         Path file = EXAMPLE.resolve("cluster.yaml");
         assertThat(InventoryReader.read(file).hosts()).hasSize(10);
         assertThat(Pattern.compile("secrets/[\\w.-]+")
-                        .matcher(Project.read(file))
+                        .matcher(Checkout.read(file))
                         .results()
                         .map(match -> match.group()))
                 .isNotEmpty()
-                .allMatch(Project.read(EXAMPLE.resolve("README.md"))::contains);
+                .allMatch(Checkout.read(EXAMPLE.resolve("README.md"))::contains);
     }
 
     @Test
     void eachStackConvertsWithoutANote() throws IOException {
         Map<String, JsonView> stacks =
                 new JsonView(YamlReader.read(EXAMPLE.resolve("cluster.yaml")).toJson()).members("stacks");
-        assertThat(stacks).isNotEmpty().hasSameSizeAs(Project.files(EXAMPLE.resolve("stacks"), ".yaml"));
+        assertThat(stacks).isNotEmpty().hasSameSizeAs(Checkout.files(EXAMPLE.resolve("stacks"), ".yaml"));
         for (Map.Entry<String, JsonView> stack : stacks.entrySet()) {
             ProjectFiles files =
                     new LocalProjectFiles(EXAMPLE.resolve(stack.getValue().text("path")));

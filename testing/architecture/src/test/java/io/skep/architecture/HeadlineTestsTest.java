@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
  * Checks the list of the end-to-end tests of {@code bin/test}, because Surefire ignores a name that matches nothing.
  */
 class HeadlineTestsTest {
-    private static final Path E2E = Project.ROOT.resolve("testing/e2e");
+    private static final Path E2E = Checkout.ROOT.resolve("testing/e2e");
 
     /** Never raise this: a new entry replaces or extends an old one. */
     private static final int MAX_ENTRIES = 27;
 
-    private final List<String> lines = Project.read(E2E.resolve("headline-tests"))
+    private final List<String> lines = Checkout.read(E2E.resolve("headline-tests"))
             .lines()
             .filter(line -> !line.isBlank() && !line.startsWith("#"))
             .toList();
@@ -31,7 +31,7 @@ class HeadlineTestsTest {
     void noTestBuildsAnEarlierRelease() {
         assertThat(lines).allSatisfy(line -> {
             String[] fileAndMethod = line.split("#", 2);
-            String source = Project.read(E2E.resolve("src/test/java").resolve(fileAndMethod[0]));
+            String source = Checkout.read(E2E.resolve("src/test/java").resolve(fileAndMethod[0]));
             String tests = fileAndMethod.length == 1
                     ? source
                     : source.split("void " + fileAndMethod[1] + "\\(", 2)[1].split("\n    }\n", 2)[0];
@@ -46,7 +46,7 @@ class HeadlineTestsTest {
             Path source = E2E.resolve("src/test/java").resolve(fileAndMethod[0]);
             assertThat(source).isRegularFile();
             if (fileAndMethod.length == 2) {
-                assertThat(Project.read(source)).contains("void " + fileAndMethod[1] + "(");
+                assertThat(Checkout.read(source)).contains("void " + fileAndMethod[1] + "(");
             }
         });
     }

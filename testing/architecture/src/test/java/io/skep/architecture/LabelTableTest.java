@@ -26,10 +26,10 @@ class LabelTableTest {
 
     private static Map<Path, String> sources() {
         Map<Path, String> sources = new TreeMap<>();
-        for (String module : Project.modules()) {
+        for (String module : Checkout.modules()) {
             for (String suffix : List.of(".java", ".js")) {
-                for (Path file : Project.files(Project.ROOT.resolve(module).resolve("src/main"), suffix)) {
-                    sources.put(Project.ROOT.relativize(file), Project.read(file));
+                for (Path file : Checkout.files(Checkout.ROOT.resolve(module).resolve("src/main"), suffix)) {
+                    sources.put(Checkout.ROOT.relativize(file), Checkout.read(file));
                 }
             }
         }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the numbers on the manual's page of limits with the constants that {@code limits.txt} names for them. */
 class LimitsPageTest {
-    private static final String PAGE = Project.read(Project.ROOT.resolve("docs/reference/limits.md"));
-    private static final Path CONSTANTS = Project.ROOT.resolve("testing/architecture/src/test/resources/limits.txt");
+    private static final String PAGE = Checkout.read(Checkout.ROOT.resolve("docs/reference/limits.md"));
+    private static final Path CONSTANTS = Checkout.ROOT.resolve("testing/architecture/src/test/resources/limits.txt");
     private static final Pattern NUMBER = Pattern.compile("(?<![\\w-])(\\d+(?:[,.]\\d+)*)\\b(?: ([A-Za-z]+))?");
     private static final Map<String, String> PACKAGES = packagesOfClasses();
 
@@ -74,7 +74,7 @@ class LimitsPageTest {
 
     private static List<String> differences(String page) throws ReflectiveOperationException {
         List<String> differences = new ArrayList<>();
-        Map<String, String> unused = rows(Project.read(CONSTANTS));
+        Map<String, String> unused = rows(Checkout.read(CONSTANTS));
         for (Map.Entry<String, String> row : rows(page).entrySet()) {
             List<MatchResult> numbers = NUMBER.matcher(row.getValue().replaceAll("`[^`]*`", ""))
                     .results()
@@ -142,9 +142,9 @@ class LimitsPageTest {
 
     private static Map<String, String> packagesOfClasses() {
         Map<String, String> packages = new HashMap<>();
-        for (String module : Project.modules()) {
-            Path sources = Project.ROOT.resolve(module + "/src/main/java");
-            for (Path file : Project.files(sources, ".java")) {
+        for (String module : Checkout.modules()) {
+            Path sources = Checkout.ROOT.resolve(module + "/src/main/java");
+            for (Path file : Checkout.files(sources, ".java")) {
                 packages.put(
                         file.getFileName().toString().replace(".java", ""),
                         sources.relativize(file.resolveSibling("")).toString().replace('/', '.'));

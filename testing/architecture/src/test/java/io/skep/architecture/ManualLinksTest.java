@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the links within the manual, and the pages that messages and comments refer to. */
 class ManualLinksTest {
-    private static final Path DOCS = Project.ROOT.resolve("docs");
+    private static final Path DOCS = Checkout.ROOT.resolve("docs");
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern LINK = Pattern.compile("]\\((?![a-z]+:)([^)\\s]+)\\)");
     private static final Pattern CLASS_LINK = Pattern.compile("\\{@link ([A-Z]\\w+)}");
@@ -30,7 +30,7 @@ class ManualLinksTest {
             for (String link : links(page)) {
                 checked++;
                 if (!exists(link.startsWith("#") ? page : page.resolveSibling(file(link)), link)) {
-                    broken.add(Project.ROOT.relativize(page) + ": " + link);
+                    broken.add(Checkout.ROOT.relativize(page) + ": " + link);
                 }
             }
         }
@@ -43,30 +43,30 @@ class ManualLinksTest {
         Path index = DOCS.resolve("README.md");
         Set<Path> listed = new HashSet<>(Set.of(index));
         links(index).forEach(link -> listed.add(DOCS.resolve(file(link)).normalize()));
-        assertThat(Project.files(DOCS, ".md")).isSubsetOf(listed);
+        assertThat(Checkout.files(DOCS, ".md")).isSubsetOf(listed);
     }
 
     @Test
     void pagesNamedInCodeAndScriptsExist() {
-        List<Path> sources = new ArrayList<>(Project.files(Project.ROOT.resolve("bin"), ""));
-        sources.addAll(Project.files(Project.ROOT.resolve("packaging"), ""));
-        for (String module : Project.modules()) {
-            sources.addAll(Project.files(Project.ROOT.resolve(module).resolve("src/main"), ".java"));
+        List<Path> sources = new ArrayList<>(Checkout.files(Checkout.ROOT.resolve("bin"), ""));
+        sources.addAll(Checkout.files(Checkout.ROOT.resolve("packaging"), ""));
+        for (String module : Checkout.modules()) {
+            sources.addAll(Checkout.files(Checkout.ROOT.resolve(module).resolve("src/main"), ".java"));
         }
         List<String> named = sources.stream()
                 .filter(Files::isRegularFile)
-                .flatMap(source -> PAGE.matcher(Project.read(source)).results())
+                .flatMap(source -> PAGE.matcher(Checkout.read(source)).results())
                 .map(match -> match.group())
                 .toList();
-        assertThat(named).isNotEmpty().allMatch(link -> exists(Project.ROOT.resolve(file(link)), link));
+        assertThat(named).isNotEmpty().allMatch(link -> exists(Checkout.ROOT.resolve(file(link)), link));
     }
 
     @Test
     void classesNamedInPackageDescriptionsExist() {
-        List<Path> linked = Project.modules().stream()
-                .flatMap(module -> Project.files(Project.ROOT.resolve(module + "/src"), "package-info.java").stream())
+        List<Path> linked = Checkout.modules().stream()
+                .flatMap(module -> Checkout.files(Checkout.ROOT.resolve(module + "/src"), "package-info.java").stream())
                 .flatMap(file -> CLASS_LINK
-                        .matcher(Project.read(file))
+                        .matcher(Checkout.read(file))
                         .results()
                         .map(link -> file.resolveSibling(link.group(1) + ".java")))
                 .toList();
@@ -76,8 +76,8 @@ class ManualLinksTest {
     private static List<Path> pages() {
         return Stream.concat(
                         Stream.of("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md")
-                                .map(Project.ROOT::resolve),
-                        Project.files(DOCS, ".md").stream())
+                                .map(Checkout.ROOT::resolve),
+                        Checkout.files(DOCS, ".md").stream())
                 .toList();
     }
 
@@ -86,7 +86,7 @@ class ManualLinksTest {
     }
 
     private static String prose(Path page) {
-        return CODE_BLOCK.matcher(Project.read(page)).replaceAll("");
+        return CODE_BLOCK.matcher(Checkout.read(page)).replaceAll("");
     }
 
     private static String file(String link) {

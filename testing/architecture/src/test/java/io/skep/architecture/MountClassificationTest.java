@@ -95,7 +95,7 @@ final class MountClassificationTest {
     private static Set<String> users(Pattern members, Predicate<Path> included) throws IOException {
         Set<String> users = new TreeSet<>();
         for (String module : List.of("cluster/control", "server/backup")) {
-            for (Path file : Project.files(Project.ROOT.resolve(module).resolve("target/classes"), ".class")) {
+            for (Path file : Checkout.files(Checkout.ROOT.resolve(module).resolve("target/classes"), ".class")) {
                 for (PoolEntry entry : ClassFile.of().parse(file).constantPool()) {
                     if (entry instanceof MemberRefEntry member
                             && members.matcher(member.owner().asInternalName() + "."

@@ -11,10 +11,11 @@ class SharedApiTypesTest {
 
     @Test
     void onlyTheTableOfPermissionsSpellsOutAPath() {
-        assertThat(Project.modules().stream()
+        assertThat(Checkout.modules().stream()
                         .filter(module -> !module.equals("base/api-types"))
-                        .flatMap(module -> Project.files(Project.ROOT.resolve(module + "/src/main"), ".java").stream())
-                        .filter(source -> PATH.matcher(Project.read(source)).find())
+                        .flatMap(
+                                module -> Checkout.files(Checkout.ROOT.resolve(module + "/src/main"), ".java").stream())
+                        .filter(source -> PATH.matcher(Checkout.read(source)).find())
                         .map(source -> source.getFileName().toString()))
                 .containsExactly("RoutePermissions.java");
     }

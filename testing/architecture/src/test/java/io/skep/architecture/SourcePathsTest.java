@@ -12,10 +12,10 @@ class SourcePathsTest {
 
     @Test
     void messagesNameNoFileOfTheSourceTree() {
-        List<String> lines = Project.modules().stream()
+        List<String> lines = Checkout.modules().stream()
                 .filter(module -> !module.startsWith("testing/"))
-                .flatMap(module -> Project.files(Project.ROOT.resolve(module + "/src/main"), ".java").stream())
-                .flatMap(source -> Project.read(source).lines())
+                .flatMap(module -> Checkout.files(Checkout.ROOT.resolve(module + "/src/main"), ".java").stream())
+                .flatMap(source -> Checkout.read(source).lines())
                 .filter(line -> line.contains("\"") && !line.strip().matches("(/?\\*|//).*"))
                 .toList();
         assertThat(lines).isNotEmpty().filteredOn(IN_TEXT.asPredicate()).isEmpty();

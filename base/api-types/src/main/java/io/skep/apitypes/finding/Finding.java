@@ -106,6 +106,11 @@ public record Finding(
         return withHints(hints.stream().map(change).toList());
     }
 
+    public Finding asNotice() {
+        return new Finding(
+                code, Severity.NOTICE, subject, message, details, hints, rejections, waitingReason, key, isSilent);
+    }
+
     public Finding silent() {
         return new Finding(code, severity, subject, message, details, hints, rejections, waitingReason, key, true);
     }
@@ -167,8 +172,8 @@ public record Finding(
     /**
      * The object that a finding is about.
      *
-     * @param type {@code node}, {@code service}, {@code stack}, {@code volume}, {@code path}, {@code channel}, or a
-     *     {@code check} of {@code skep doctor}; empty for the whole cluster
+     * @param type {@code node}, {@code service}, {@code stack}, {@code project}, {@code volume}, {@code path},
+     *     {@code channel}, or a {@code check} of {@code skep doctor}; empty for the whole cluster
      */
     public record Subject(String type, String id, String name) {
         public static final Subject CLUSTER = new Subject("", "", "");

@@ -186,6 +186,19 @@ public enum FindingCode {
     /** Clients cannot reach a task, for a cause that only a later release knows. */
     TASK_UNREACHABLE(Category.SERVICE),
 
+    /** A container of a project keeps exiting soon after its start. */
+    PROJECT_CRASH_LOOP(Category.SERVICE),
+    /** A container of a project fails its health check. */
+    PROJECT_UNHEALTHY(Category.SERVICE),
+    /** A container of a project has failed, and no restart policy starts it again. */
+    PROJECT_CONTAINER_FAILED(Category.SERVICE),
+    /** A service of a project runs, but fails the probes of its HTTPS names. */
+    PROJECT_UNREACHABLE(Category.SERVICE),
+    /** A container of a project has no known fault. */
+    PROJECT_CONTAINER_STATE(Category.SERVICE),
+    /** A node has more projects than it can report. */
+    PROJECTS_OMITTED(Category.SERVICE),
+
     /** A service's update or rollback is paused. */
     UPDATE_PAUSED(Category.UPDATE),
     /** A service is rolling back, or has rolled back. */
@@ -246,6 +259,12 @@ public enum FindingCode {
     PROXY_ROUTE_NOT_ACCEPTED(Category.PROXY),
     /** A route that was requested while the proxy was off cannot be accepted. */
     PROXY_ROUTE_INVALID(Category.PROXY),
+    /** A project requests a route, but its node's projects are not approved. */
+    PROJECT_ROUTE_NOT_APPROVED(Category.PROXY),
+    /** A project's route is not served, because its labels are invalid or clients could bypass its login. */
+    PROJECT_ROUTE_REFUSED(Category.PROXY),
+    /** A project's proxy labels have changed, but the names that an administrator has stored replace them. */
+    PROJECT_LABELS_OVERRIDDEN(Category.PROXY),
     /** Another route has the same URL. */
     PROXY_ROUTE_CONFLICT(Category.PROXY),
     /** A service publishes a port that the proxy needs. */

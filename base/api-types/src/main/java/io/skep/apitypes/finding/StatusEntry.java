@@ -8,7 +8,8 @@ import java.util.List;
  * @param code what was found, for programs
  * @param severity how urgent it is
  * @param kind its area
- * @param objectType "node", "service", "stack", "volume", host "path" or "channel"; empty for the whole cluster
+ * @param objectType "node", "service", "stack", "project", "volume", host "path" or "channel"; empty for the whole
+ *     cluster
  * @param id the object's ID
  * @param name the object's name
  * @param message what was found, for people

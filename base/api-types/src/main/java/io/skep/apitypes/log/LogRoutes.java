@@ -8,6 +8,7 @@ public final class LogRoutes {
     /**
      * Searches the <a href="../operations/monitoring.md#container-logs">logs</a> of stacks, services and tasks, for
      * {@code skep logs}. Commas separate the names. {@code stack:NAME} and {@code service:NAME} select one kind;
+     * {@code project:NAME[:SERVICE]} and {@code container:NAME} select a project, for administrators;
      * {@code proxy:requests} is the request log, for administrators, which {@code RequestLog} in {@code POST
      * /skep/proxy} turns on. An unknown name gives 404.
      */
@@ -16,8 +17,8 @@ public final class LogRoutes {
             .returnsLines(LogSearchEntry.class, "application/x-ndjson");
 
     /**
-     * Returns the first and the last failure of the current crash loop, for a service or task ID. {@code skep why}
-     * prints them.
+     * Returns the first and the last failure of the current crash loop, for a service or task ID, or for
+     * {@code NODE:PROJECT}. {@code skep why} prints them.
      */
     public static final ApiRoute<None, None, CrashLoopFailures> FAILURES =
             ApiRoute.of("GET", "/skep/failures/{id}").returns(CrashLoopFailures.class);

@@ -13,6 +13,7 @@ import java.util.List;
  * @param since the start, as a time or an age
  * @param until the end, as a time or an age
  * @param grep up to 16 texts, of which a line must contain one
+ * @param node the ID or name of the only node to ask
  */
 public record LogSearchQuery(
         boolean follow,
@@ -21,4 +22,5 @@ public record LogSearchQuery(
         String project,
         String since,
         String until,
-        List<String> grep) {}
+        List<String> grep,
+        String node) {}

@@ -7,7 +7,7 @@ import java.util.List;
  * One way into a service, a device or the dashboard, and who gets through.
  *
  * @param type what it leads to
- * @param name the service's name, or the host in the device's URL
+ * @param name the service's name, {@code NODE/PROJECT/SERVICE}, or the host in the device's URL
  * @param via the kind of way
  * @param address a URL, or a phrase such as {@code port 8080/tcp} or {@code network host}
  * @param audience who gets through, in words
@@ -34,6 +34,8 @@ public record ExposureEntry(
         SERVICE,
         /** A device outside the cluster. */
         DEVICE,
+        /** A service of a project. */
+        PROJECT,
         /** The dashboard. */
         DASHBOARD,
         /** A value of a newer release. */

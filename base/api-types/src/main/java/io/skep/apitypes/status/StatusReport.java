@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param apps whether each app would survive the loss of a node. That does not change {@code Healthy}
  * @param acknowledged up to 100 acknowledged findings and notices. They are in no other list, and do not change
  *     {@code Healthy}
+ * @param projects absent unless the caller sees one
  */
 public record StatusReport(
         boolean healthy,
@@ -37,7 +38,8 @@ public record StatusReport(
         int more,
         @OmitEmpty List<DataOperation> operations,
         @OmitEmpty List<AppVerdict> apps,
-        @OmitEmpty List<StatusEntry> acknowledged) {
+        @OmitEmpty List<StatusEntry> acknowledged,
+        @Nullable ProjectCounts projects) {
     /**
      * The Raft quorum. The counts are present only if the caller sees all managers.
      *
@@ -70,5 +72,15 @@ public record StatusReport(
      * @param stopped those that were stopped on request
      */
     public record ServiceCounts(
+            long total, long healthy, @OmitEmpty long stopped) {}
+
+    /**
+     * The projects that the caller sees.
+     *
+     * @param total their number
+     * @param healthy those that have no fault, or are stopped
+     * @param stopped those that have neither a running container nor a fault
+     */
+    public record ProjectCounts(
             long total, long healthy, @OmitEmpty long stopped) {}
 }

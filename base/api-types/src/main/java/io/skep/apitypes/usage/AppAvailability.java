@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Whether an app answers now, and how it has done.
  *
- * @param kind "stack", "service" (outside any stack) or "device"
- * @param name its name; for a device, the host and path of its route
+ * @param kind "stack", "service" (outside any stack), "project" or "device"
+ * @param name its name; for a project, {@code NODE/NAME}; for a device, the host and path of its route
  * @param state its present state
  * @param code the code of the cause, if there is one
  * @param cause why it is not up

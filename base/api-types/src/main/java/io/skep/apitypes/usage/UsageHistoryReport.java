@@ -18,8 +18,9 @@ public record UsageHistoryReport(Instant start, long stepSeconds, List<Series> s
     /**
      * Selects the series and the steps.
      *
-     * @param kind {@code node} (the default), {@code service} or {@code route}
-     * @param name selects one series; for a node, also its ID; for a route, its host and path
+     * @param kind {@code node} (the default), {@code service}, {@code project} or {@code route}
+     * @param name selects one series; for a node, also its ID; for a project, {@code NODE/NAME}; for a route, its host
+     *     and path
      * @param stack selects the services or routes of one stack
      * @param range {@code 1h} to {@code 30d} (default: {@code 1d}). The step is the shortest of 1, 5, 30 and 120
      *     minutes that divides it into at most 360 parts

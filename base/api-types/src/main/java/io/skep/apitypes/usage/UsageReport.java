@@ -12,9 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param nodes sorted by name
  * @param services sorted by name
  * @param tasks only if requested
+ * @param projects those that have a running container, by node and name
  */
 public record UsageReport(
-        List<Node> nodes, List<Service> services, @Nullable List<Task> tasks) {
+        List<Node> nodes,
+        List<Service> services,
+        @Nullable List<Task> tasks,
+        @OmitEmpty List<ProjectUsage> projects) {
     /**
      * Selects the detail.
      *
@@ -87,6 +91,20 @@ public record UsageReport(
             String id,
             String serviceId,
             String nodeId,
+            double cpu,
+            @Unsigned long memoryBytes) {}
+
+    /**
+     * The sum of a project's containers.
+     *
+     * @param name {@code NODE/NAME}
+     * @param containers the number of measured containers
+     * @param cpu the cores in use
+     * @param memoryBytes the memory in use
+     */
+    public record ProjectUsage(
+            String name,
+            long containers,
             double cpu,
             @Unsigned long memoryBytes) {}
 }

@@ -762,6 +762,14 @@ public enum SkepLabel {
             ADMIN,
             "`pull`, `push`",
             "the worker may pull every image of the [cluster registry](../guides/builds.md#registry), or also push"),
+    PROJECTS(
+            "io.skep.projects",
+            List.of(NODE),
+            USER,
+            8,
+            ADMIN,
+            "`quiet`, `watched`, `approved`",
+            "whether the node's [projects](../guides/projects.md#approve-a-node) cause alarms, and may have HTTPS names"),
     VERSION(
             "io.skep.version",
             List.of(ENGINE),

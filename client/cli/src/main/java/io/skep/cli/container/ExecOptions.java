@@ -33,6 +33,11 @@ public final class ExecOptions {
     @Option(names = "--privileged", description = "Give the command all capabilities")
     private boolean privileged;
 
+    /** Returns the number of the replica that the user has chosen. */
+    public OptionalInt index() {
+        return replica.index();
+    }
+
     /** Runs a command in a replica, and returns its exit code. */
     public int run(
             CommandContext context, ApiClient api, ServiceResolver resolver, ServiceTarget target, List<String> command)
@@ -40,7 +45,7 @@ public final class ExecOptions {
         return runIn(context, api, replica.firstRunning(api, resolver, target).path(), command);
     }
 
-    int runIn(CommandContext context, ApiClient api, String container, List<String> command)
+    public int runIn(CommandContext context, ApiClient api, String container, List<String> command)
             throws IOException, InterruptedException {
         LocalTerminal terminal = detach ? null : process.terminal();
         String path = "/exec/"

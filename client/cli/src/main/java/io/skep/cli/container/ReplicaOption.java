@@ -8,6 +8,7 @@ import io.skep.http.ApiClient;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -22,6 +23,10 @@ final class ReplicaOption {
      * @param path in the API
      */
     record Replica(String name, String path, String nodeId, boolean running) {}
+
+    OptionalInt index() {
+        return index == null ? OptionalInt.empty() : OptionalInt.of(index);
+    }
 
     /** Returns the running replica with the lowest number. */
     Replica firstRunning(ApiClient api, ServiceResolver resolver, ServiceTarget target) throws IOException {

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -77,6 +78,14 @@ public final class DaemonClient {
         if (tls != null) {
             tls.preload();
         }
+    }
+
+    /** Returns the options with which another command reaches the same daemon. */
+    public List<String> options() {
+        return Stream.concat(
+                        Stream.ofNullable(host).map(value -> "--host=" + value),
+                        Stream.ofNullable(context).map(value -> "--context=" + value))
+                .toList();
     }
 
     /** Uses only the selected daemon. Call it before the first connection. */

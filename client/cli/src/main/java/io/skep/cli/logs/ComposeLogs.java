@@ -157,7 +157,7 @@ public final class ComposeLogs {
         Map<String, Position> read = new HashMap<>();
         LogSearchQuery first = query();
         LogSearchQuery rest =
-                new LogSearchQuery(false, false, first.tail(), "", first.since(), first.until(), List.of());
+                new LogSearchQuery(false, false, first.tail(), "", first.since(), first.until(), List.of(), "");
         try (LogSearchReader reader = new LogSearchReader(api, raw, printer)) {
             reader.read(names(), rest, (entry, _) -> {
                 if (Position.advance(read, entry).isAfter(printed.get(entry.taskId() + entry.stream()))) {
@@ -186,7 +186,7 @@ public final class ComposeLogs {
     }
 
     private LogSearchQuery query() {
-        return options.query(null, List.of(), false);
+        return options.query(null, List.of(), false, "");
     }
 
     private List<String> names() {

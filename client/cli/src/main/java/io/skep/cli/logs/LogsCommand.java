@@ -1,14 +1,12 @@
 package io.skep.cli.logs;
 
 import io.skep.cli.command.CommandContext;
-import io.skep.cli.command.FormatOption;
 import io.skep.cli.engine.DaemonClient;
 import io.skep.cli.engine.LogStream;
 import io.skep.cli.service.ProjectOptions;
 import io.skep.cli.service.ServiceResolver;
 import io.skep.cli.service.ServiceTarget;
 import io.skep.common.json.JsonView;
-import io.skep.common.text.ControlCharacters;
 import io.skep.http.ApiClient;
 import io.skep.http.ApiStatusException;
 import java.io.IOException;
@@ -40,26 +38,11 @@ public final class LogsCommand implements Callable<Integer> {
     @Mixin
     private ProjectOptions project = new ProjectOptions();
 
-    @Mixin
-    private FormatOption format = new FormatOption();
-
     @Parameters(paramLabel = "SERVICE", description = "Services, tasks or stacks (default: the project's stack)")
     private List<String> names = new ArrayList<>();
 
     @Mixin
-    private LogsOptions options = new LogsOptions();
-
-    @Option(
-            names = "--grep",
-            paramLabel = "TEXT",
-            description =
-                    "Print only the lines that contain this text, which is not a pattern; repeat it for alternatives")
-    private List<String> texts = new ArrayList<>();
-
-    @Option(
-            names = {"-i", "--ignore-case"},
-            description = "Ignore letter case in --grep")
-    private boolean ignoreCase;
+    private LogSearchOptions options = new LogSearchOptions();
 
     @Option(names = "--proxy", description = "Print the proxy's request log")
     private boolean proxy;
@@ -71,7 +54,7 @@ public final class LogsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        options.check(names);
+        options.lines.check(names);
         try (ApiClient api = daemon.reusingApi()) {
             search(api);
         }
@@ -83,7 +66,7 @@ public final class LogsCommand implements Callable<Integer> {
         ServiceResolver resolver = names.isEmpty() ? null : resolver(api, stack);
         List<String> selected = new ArrayList<>();
         for (String name : names) {
-            selected.add(select(resolver, options.index == null ? name : name + "." + options.index));
+            selected.add(select(resolver, options.lines.index == null ? name : name + "." + options.lines.index));
         }
         if (proxy) {
             selected.add("proxy:requests");
@@ -94,7 +77,7 @@ public final class LogsCommand implements Callable<Integer> {
             selected.add("stack:" + stack);
         }
         try {
-            print(api, selected, stack);
+            options.print(raw, api, selected, stack, "");
         } catch (ApiStatusException e) {
             if (e.status() != 404 || resolver == null) {
                 throw e;
@@ -108,11 +91,11 @@ public final class LogsCommand implements Callable<Integer> {
     }
 
     private void printContainer(String path) throws IOException {
-        if (!texts.isEmpty() || format.isJson() || proxy) {
+        if (!options.texts.isEmpty() || options.format.isJson() || proxy) {
             throw new IOException("--grep, --format and --proxy do not apply to a container of skep compose run");
         }
         CommandContext terminal = raw.escaping();
-        LogStream.print(daemon, path + "/logs" + options.containerQuery(), terminal.out(), terminal.err());
+        LogStream.print(daemon, path + "/logs" + options.lines.containerQuery(), terminal.out(), terminal.err());
     }
 
     /** Returns null without a quorum; the search needs none, and understands most names itself. */
@@ -153,27 +136,5 @@ public final class LogsCommand implements Callable<Integer> {
                 .findFirst()
                 .map(resolver::notFound)
                 .orElse(notFound);
-    }
-
-    private void print(ApiClient api, List<String> selected, @Nullable String stack) throws IOException {
-        boolean color = !options.noColor
-                && raw.environment().getOrDefault("NO_COLOR", "").isEmpty()
-                && CommandContext.hasTerminal();
-        String prefix = stack == null ? "" : stack + "_";
-        LogPrinter printer = new LogPrinter(
-                raw.out(),
-                source -> source.startsWith(prefix) ? source.substring(prefix.length()) : source,
-                !options.noPrefix,
-                options.timestamps,
-                color);
-        try (LogSearchReader reader = new LogSearchReader(api, raw, printer)) {
-            reader.read(selected, options.query(stack, texts, ignoreCase), (entry, json) -> {
-                if (format.isJson()) {
-                    raw.out().println(ControlCharacters.escape(json));
-                } else {
-                    printer.print(entry);
-                }
-            });
-        }
     }
 }

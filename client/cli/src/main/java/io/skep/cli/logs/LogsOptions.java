@@ -84,7 +84,7 @@ public final class LogsOptions {
         return new ParameterException(spec.commandLine(), message);
     }
 
-    LogSearchQuery query(@Nullable String stack, List<String> texts, boolean ignoreCase) {
+    LogSearchQuery query(@Nullable String stack, List<String> texts, boolean ignoreCase, String node) {
         return new LogSearchQuery(
                 follow,
                 ignoreCase,
@@ -92,7 +92,8 @@ public final class LogsOptions {
                 Objects.toString(stack, ""),
                 Objects.toString(since, ""),
                 Objects.toString(until, ""),
-                texts);
+                texts,
+                node);
     }
 
     /** Returns the query for {@code GET /containers/ID/logs}. */

@@ -41,7 +41,10 @@ final class AvailabilityCommand implements Callable<Integer> {
     @Mixin
     private FormatOption format = new FormatOption();
 
-    @Parameters(arity = "0..1", paramLabel = "APP", description = "A stack, a service or the host name of a device")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "APP",
+            description = "A stack, a project, a service or the host name of a device")
     private String name = "";
 
     AvailabilityCommand(CommandContext terminal) {

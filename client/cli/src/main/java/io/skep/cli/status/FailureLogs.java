@@ -20,7 +20,9 @@ final class FailureLogs {
     static JsonView fetch(Explanation explanation, ApiClient api) throws IOException {
         return explanation.kind().equals("node") || explanation.kind().equals("route")
                 ? JsonView.EMPTY
-                : api.find(LogRoutes.FAILURES.at(explanation.id()).uri());
+                : api.find(LogRoutes.FAILURES
+                        .at(explanation.id().replace('/', ':'))
+                        .uri());
     }
 
     static void print(CrashLoopFailures loop, PrintWriter out) {

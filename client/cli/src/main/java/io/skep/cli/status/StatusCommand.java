@@ -191,8 +191,15 @@ public final class StatusCommand implements Callable<Integer> {
             return;
         }
         out.println("Nodes      " + nodes.ready() + "/" + nodes.total() + " ready");
-        long stopped = services.stopped();
-        out.println("Services   " + (services.healthy() - stopped) + "/" + (services.total() - stopped) + " healthy"
-                + (stopped == 0 ? "" : ", " + stopped + " stopped"));
+        out.println("Services   " + counts(services.total(), services.healthy(), services.stopped()));
+        StatusReport.ProjectCounts projects = status.projects();
+        if (projects != null) {
+            out.println("Projects   " + counts(projects.total(), projects.healthy(), projects.stopped()));
+        }
+    }
+
+    private static String counts(long total, long healthy, long stopped) {
+        return (healthy - stopped) + "/" + (total - stopped) + " healthy"
+                + (stopped == 0 ? "" : ", " + stopped + " stopped");
     }
 }

@@ -13,13 +13,14 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
-/** Lays out a response of {@code /skep/usage} as the two tables of {@code skep top}. */
+/** Lays out a response of {@code /skep/usage} as the tables of {@code skep top}. */
 final class UsageTables {
     private static final String NONE = "-";
     private static final int ROWS_MIN = 2;
 
     private final List<UsageReport.Node> nodes;
     private final List<UsageReport.Service> services;
+    private final List<UsageReport.ProjectUsage> projects;
 
     enum Order {
         CPU,
@@ -38,6 +39,11 @@ final class UsageTables {
             case MEMORY -> (double) service.memoryBytes();
             case NAME -> 0;
         });
+        projects = sorted(usage.projects(), UsageReport.ProjectUsage::name, project -> switch (order) {
+            case CPU -> project.cpu();
+            case MEMORY -> (double) project.memoryBytes();
+            case NAME -> 0;
+        });
     }
 
     private static <T> List<T> sorted(List<T> rows, Function<T, String> name, ToDoubleFunction<T> load) {
@@ -48,6 +54,25 @@ final class UsageTables {
 
     /** Truncates the tables to {@code linesMax} lines. Each gets half, plus any lines that the other does not need. */
     List<String> lines(int linesMax) {
+        if (projects.isEmpty()) {
+            return nodesAndServices(linesMax);
+        }
+        List<String> lines = nodesAndServices(linesMax - Math.min(projects.size() + 2, linesMax / 2));
+        lines.add("");
+        lines.addAll(table(
+                List.of("PROJECT", "CONTAINERS", "CORES", "MEMORY"),
+                projects.stream()
+                        .map(project -> List.of(
+                                printable(project.name()),
+                                Long.toString(project.containers()),
+                                cores(project.cpu()),
+                                ByteSizes.format(project.memoryBytes())))
+                        .toList(),
+                Math.max(ROWS_MIN, linesMax - lines.size() - 1)));
+        return lines;
+    }
+
+    private List<String> nodesAndServices(int linesMax) {
         // Two headers and a blank line.
         int rows = linesMax - 3;
         int nodeRows = Math.min(nodes.size(), Math.max(ROWS_MIN, Math.max(rows / 2, rows - services.size())));

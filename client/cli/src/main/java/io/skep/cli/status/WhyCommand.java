@@ -51,12 +51,12 @@ public final class WhyCommand implements Callable<Integer> {
             names = "--type",
             paramLabel = "TYPE",
             defaultValue = "",
-            description = "Object type, if NAME is ambiguous: service, task, node or route")
+            description = "Object type, if NAME is ambiguous: service, task, node, route or project")
     private String type = "";
 
     @Parameters(
             paramLabel = "NAME",
-            description = "Name or ID of a service, task (such as web.2) or node, or an HTTPS name")
+            description = "Name or ID of a service, task (such as web.2), project or node, or an HTTPS name")
     private String name = "";
 
     /** Resolves the names that only the client knows, such as those of the project's services. */

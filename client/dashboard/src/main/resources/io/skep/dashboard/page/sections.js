@@ -18,6 +18,7 @@ export const SECTIONS = [
     views: [
       { name: '' },
       { name: 'app', load: () => import('./views/app.js') },
+      { name: 'project', load: () => import('./views/project.js') },
       { name: 'deploy', load: () => import('./views/deploy.js') },
       { name: 'logs', load: () => import('./views/logs.js') },
       { name: 'findings', load: () => import('./views/findings.js') },

@@ -36,10 +36,8 @@ public interface TaskExecutor {
         return NodeDevices.getDefaultInstance();
     }
 
-    /** Returns the projects that Docker Compose runs here as standalone containers. */
-    default List<String> composeProjects() {
-        return List.of();
-    }
+    /** Adds the projects that run here as standalone containers. Never waits. */
+    default void describeProjects(NodeDescription.Builder description) {}
 
     /** Replaces the data that Docker Compose must leave to stacks. A change is written to disk. */
     default void setStackClaims(StackClaims claims) {}

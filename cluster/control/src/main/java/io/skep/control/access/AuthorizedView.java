@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import io.skep.common.NodeCondition;
 import io.skep.common.container.CredentialMask;
 import io.skep.control.model.DumpFailure;
+import io.skep.control.project.ProjectPolicy;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
 import io.skep.store.view.RegistryNames;
@@ -120,7 +121,7 @@ public final class AuthorizedView implements ClusterState.View {
                     case Cluster cluster -> withoutKeys(cluster);
                     case Service service -> shown(service);
                     case Task task -> shown(task);
-                    case Node node -> seesNode(node) ? shown(node) : null;
+                    case Node node -> seesNode(node) ? withVisibleProjects(shown(node)) : null;
                     case Network network -> seesNetwork(network) ? network : null;
                     case Secret secret -> shown(secret);
                     case Config config -> shown(config);
@@ -156,6 +157,7 @@ public final class AuthorizedView implements ClusterState.View {
                 .setId(cluster.getId())
                 .setMeta(cluster.getMeta())
                 .setRegistry(cluster.getRegistry())
+                .setWatchesProjects(cluster.getWatchesProjects())
                 .setProxy(ProxySettings.newBuilder()
                         .setEnabled(cluster.getProxy().getEnabled())
                         .addAllExternalRoutes(seesDevices() ? cluster.getProxy().getExternalRoutesList() : List.of()))
@@ -182,6 +184,19 @@ public final class AuthorizedView implements ClusterState.View {
                 .filter(condition -> !condition.getType().equals(NodeCondition.Type.DEVICE_ROUTE.id()))
                 .forEach(description::addConditions);
         return node.toBuilder().setDescription(description).build();
+    }
+
+    /** A role on a stack never covers a project, and an upgrade shows nobody the projects of a node. */
+    private Node withVisibleProjects(Node node) {
+        if (!node.getDescription().hasProjects()
+                || (ProjectPolicy.of(whole, node) != ProjectPolicy.QUIET
+                        && (seesDevices() || rights.roleFor(node) != Role.NONE))) {
+            return node;
+        }
+        return node.toBuilder()
+                .clearProjectNames()
+                .setDescription(node.getDescription().toBuilder().clearProjects())
+                .build();
     }
 
     /** Of a backup, the caller needs only the last error. */

@@ -56,7 +56,7 @@ final class ClusterCommands {
         if (transaction.state().cluster() != null) {
             throw new CommandException(Code.ALREADY_EXISTS, "the cluster is already initialized");
         }
-        Cluster.Builder cluster = command.getCluster().toBuilder();
+        Cluster.Builder cluster = command.getCluster().toBuilder().setWatchesProjects(true);
         cluster.setSpec(withDefaults(cluster.getSpec()));
         checkSpec(cluster.getSpec());
         checkPools(cluster);

@@ -16,6 +16,7 @@ import io.skep.control.model.IdSource;
 import io.skep.control.model.NodeVersions;
 import io.skep.control.model.ObjectLabels;
 import io.skep.control.network.certificate.ProxyCertificateCommands;
+import io.skep.control.network.proxy.ProjectResolver;
 import io.skep.control.network.proxy.ProxyCommands;
 import io.skep.control.service.balance.BalanceCommands;
 import io.skep.control.service.oneoff.OneOffCommands;
@@ -181,6 +182,7 @@ public final class CommandHandler {
             case UPDATE_IMAGE_WATCHES -> ImageWatchCommands.execute(transaction, now, command, stackUpdates);
             case UPDATE_FOLLOWED_STACKS -> FollowedStackCommands.execute(transaction, now, command);
             case CHANGE_ACKNOWLEDGEMENTS -> AcknowledgementCommands.execute(transaction, now, command);
+            case SET_PROJECT_LABELS -> ProjectResolver.store(transaction, command.getSetProjectLabels());
             case CHANGE_STACK_PROTECTION -> protections.execute(transaction, command);
             case KIND_NOT_SET ->
                 throw new CommandException(

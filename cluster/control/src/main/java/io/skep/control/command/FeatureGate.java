@@ -184,6 +184,7 @@ public final class FeatureGate {
                 command.getChangeActivity().hasBegin()
                         ? new Feature("registering an operation on data", FeatureLevel.DATA_ACTIVITIES)
                         : null;
+            case SET_PROJECT_LABELS -> new Feature("a name for a project", FeatureLevel.SAFEGUARDS);
             case RUN_JOB -> new Feature("skep job run", FeatureLevel.VOLUMES);
             case ROTATE_DATA ->
                 RotationCommands.changesVersion(state, command.getRotateData()) ? of(command.getRotateData()) : null;

@@ -13,7 +13,10 @@ import io.skep.control.model.Lookups;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.NodeVersions;
 import io.skep.control.model.Nodes;
+import io.skep.control.network.proxy.ProjectResolver;
 import io.skep.control.network.proxy.ProxyCommands;
+import io.skep.control.project.Project;
+import io.skep.control.project.ProjectPolicy;
 import io.skep.store.ClusterState;
 import io.skep.store.Consensus.Member;
 import io.skep.store.Kind;
@@ -27,9 +30,11 @@ import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import io.skep.wire.RegisterNode;
 import io.skep.wire.RemoveNodeRequest;
+import io.skep.wire.ReportedProjects;
 import io.skep.wire.UpdateNodeRequest;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Handles the commands that register, update, promote, demote and remove nodes. */
@@ -65,7 +70,9 @@ final class NodeCommands {
             registered.getSpecBuilder().setAvailability(NodeSpec.Availability.ACTIVE);
         }
         registered.setDescription(description);
-        Node after = registered.build();
+        Optional<ReportedProjects> projects = Project.accepted(node, registered.build());
+        projects.ifPresent(registered.getDescriptionBuilder()::setProjects);
+        Node after = ProjectResolver.resolved(transaction, registered.build());
         liveness.registered(after, command.getManagerId(), now);
         NewerCopies.report(transaction, now, after, command.getVolumeMarksList());
         ProxyCommands.followLanDomain(transaction, after);
@@ -84,6 +91,7 @@ final class NodeCommands {
                 || wanted.getDesiredRole() == NodeRole.UNRECOGNIZED) {
             throw Lookups.invalidArgument();
         }
+        ProjectPolicy.check(node.getSpec(), wanted);
         String withoutExecutor = Nodes.withoutExecutor(node);
         if (wanted.getAvailability() == NodeSpec.Availability.ACTIVE && !withoutExecutor.isEmpty()) {
             throw new CommandException(
@@ -117,7 +125,7 @@ final class NodeCommands {
         if (wanted.getDesiredRole() == NodeRole.MANAGER) {
             updated.setRole(NodeRole.MANAGER);
         }
-        return CommandResults.of(transaction.put(Kind.NODE, updated.build()));
+        return CommandResults.of(transaction.put(Kind.NODE, ProjectResolver.resolved(transaction, updated.build())));
     }
 
     private static String engineName(Node node) {

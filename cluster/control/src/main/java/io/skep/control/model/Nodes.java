@@ -6,6 +6,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Event;
 import io.skep.wire.Node;
 import io.skep.wire.NodeConditionReport;
+import io.skep.wire.NodeDescription;
 import io.skep.wire.NodeSpec;
 import io.skep.wire.NodeStatus;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +78,13 @@ public final class Nodes {
                 || before.getStatus().getMissingFromGossip()
                         != after.getStatus().getMissingFromGossip()
                 || !before.getSpec().equals(after.getSpec())
-                || !before.getDescription().equals(after.getDescription());
+                || !withoutProjects(before).equals(withoutProjects(after));
+    }
+
+    private static NodeDescription withoutProjects(Node node) {
+        return node.getDescription().hasProjects()
+                ? node.getDescription().toBuilder().clearProjects().build()
+                : node.getDescription();
     }
 
     /** Returns whether two versions of a node differ, but only in its background checks and their results. */
@@ -88,8 +95,9 @@ public final class Nodes {
     }
 
     private static Node withoutChecks(Node node) {
-        Node.Builder rest = node.toBuilder().clearMeta().clearStandbyDuties();
+        Node.Builder rest = node.toBuilder().clearMeta().clearStandbyDuties().clearProjectNames();
         rest.getDescriptionBuilder()
+                .clearProjects()
                 .clearHeldImages()
                 .clearReplication()
                 .clearStandbyChecks()

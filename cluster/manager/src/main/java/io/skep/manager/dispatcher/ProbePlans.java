@@ -1,5 +1,6 @@
 package io.skep.manager.dispatcher;
 
+import io.skep.common.container.ProjectMember;
 import io.skep.control.model.TaskStates;
 import io.skep.control.network.proxy.ProbeLabel;
 import io.skep.control.network.proxy.ProbeRing;
@@ -9,6 +10,7 @@ import io.skep.store.ClusterState;
 import io.skep.store.Commit;
 import io.skep.store.Event;
 import io.skep.store.Kind;
+import io.skep.wire.Node;
 import io.skep.wire.ProbePlan;
 import io.skep.wire.Service;
 import io.skep.wire.Task;
@@ -91,6 +93,13 @@ final class ProbePlans {
             if (!task.isEmpty()) {
                 tasks.put(service.getId(), task);
             }
+        }
+        for (Node node : state.nodes().values()) {
+            node.getProjectNames().getClaimsList().stream()
+                    .filter(claim -> !claim.getContainerId().isEmpty())
+                    .forEach(claim -> tasks.put(
+                            ProjectMember.serviceId(node.getId(), claim.getProject(), claim.getService()),
+                            claim.getContainerId()));
         }
         return tasks;
     }

@@ -80,7 +80,7 @@ final class ProxyConfigs {
     }
 
     private static boolean isOnHost(ProxyRouteOrBuilder route) {
-        return route.getDirect() && !route.getServiceId().isEmpty();
+        return route.getDirect() && !route.getServiceId().isEmpty() && !route.hasProject();
     }
 
     private boolean hasStaleAddresses(ClusterState state) {

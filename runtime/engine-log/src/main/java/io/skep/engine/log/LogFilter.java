@@ -37,6 +37,15 @@ public final class LogFilter {
 
     /** Returns the query's names that select a task, by its own name or ID, its service's, or its stack's name. */
     public List<String> matchedNames(LogSeries series, String taskId) {
+        if (!series.getProject().isEmpty()) {
+            return query.getNamesList().stream()
+                    .filter(List.of(
+                            series.getProject(),
+                            series.getServiceName(),
+                            series.getProject() + ":" + series.getName(),
+                            taskId)::contains)
+                    .toList();
+        }
         String stack = series.getServiceLabelsOrDefault(StackLabels.NAMESPACE, "");
         List<String> own = List.of(
                 series.getServiceName(),
@@ -47,13 +56,17 @@ public final class LogFilter {
                 "stack:" + stack);
         return query.getNamesList().stream()
                 .filter(name -> name.equals(REQUEST_LOG)
-                        ? series.getServiceId().isEmpty()
+                        ? isRequestLog(series)
                         : (own.contains(name)
                                 || (stack.equals(query.getProject()) && own.contains(stack + "_" + name))
                                 || (name.length() >= ID_PREFIX_MIN
                                         && (taskId.startsWith(name)
                                                 || series.getServiceId().startsWith(name)))))
                 .toList();
+    }
+
+    public static boolean isRequestLog(LogSeries series) {
+        return series.getServiceId().isEmpty() && series.getProject().isEmpty();
     }
 
     boolean selects(TaskRun run) {

@@ -1,5 +1,6 @@
 package io.skep.engine.log;
 
+import io.skep.common.container.ProjectMember;
 import io.skep.common.label.StackLabels;
 import io.skep.engine.record.ContainerRecord;
 import io.skep.engine.record.ContainerState;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -24,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The logs of this node's tasks: those of existing containers, and the {@link LogArchive} of removed ones. The proxy's
- * request log is searched like a task's.
+ * The logs of this node's tasks and projects: those of existing containers, and the {@link LogArchive} of removed ones.
+ * The proxy's request log is searched like a task's.
  *
  * <p>Thread-safe. A log moves to the archive under the lock under which searches start, so they see it exactly once.
  */
@@ -40,6 +42,10 @@ public final class TaskLogs {
     private static final long ARCHIVE_BYTES_MAX = 256 << 20;
     private static final long REQUEST_FILE_BYTES_MAX = 10 << 20;
     private static final int REQUEST_FILES_MAX = 4;
+
+    /** Compose waits for the removal, and Docker's default is a log without a size limit. */
+    private static final int PROJECT_SEGMENTS_MAX = 8;
+
     private static final String LABEL = "com.docker.swarm.";
 
     private final InstantSource clock;
@@ -62,11 +68,11 @@ public final class TaskLogs {
         this.lastExpiry = clock.instant();
     }
 
-    /** Adds a container's log, unless it is not a task's or has no local files. */
+    /** Adds a container's log, unless it is neither a task's nor a project's, or has no local files. */
     public void add(ContainerLog log, Supplier<ContainerRecord> container) {
         ContainerLog local = log instanceof ForwardedLog forwarded ? forwarded.localCopy() : log;
         if (local instanceof JsonFileLog files
-                && !describe(container.get()).getSeries().getServiceId().isEmpty()) {
+                && !LogFilter.isRequestLog(describe(container.get()).getSeries())) {
             add(container.get().getId(), files, () -> describe(container.get()));
         }
     }
@@ -117,9 +123,13 @@ public final class TaskLogs {
         if (!container.hasOrigin() && stack != null && series.getServiceName().startsWith(stack + "_")) {
             series.putServiceLabels(StackLabels.NAMESPACE, stack);
         }
+        Optional<ProjectMember> member = ProjectMember.of(
+                container.getName(),
+                labels,
+                container.getHostConfig().getRestartPolicy().getName());
         TaskRun.Builder run = TaskRun.newBuilder()
-                .setSeries(series)
-                .setTaskId(taskId)
+                .setSeries(member.map(TaskLogs::seriesOf).orElseGet(series::build))
+                .setTaskId(member.isPresent() ? container.getId() : taskId)
                 .setSpecVersion(container.getOrigin().getSpecVersion())
                 .setFailure(CrashLoops.failure(state));
         if (state.hasStartedAt()) {
@@ -129,6 +139,15 @@ public final class TaskLogs {
             run.setFinishedAt(state.getFinishedAt());
         }
         return run.build();
+    }
+
+    private static LogSeries seriesOf(ProjectMember member) {
+        String project = ProjectMember.logName(member.project(), member.standalone());
+        return LogSeries.newBuilder()
+                .setProject(project)
+                .setServiceName(project + ":" + member.service())
+                .setName(member.standalone() ? member.service() : member.service() + "-" + member.number())
+                .build();
     }
 
     /**
@@ -145,7 +164,11 @@ public final class TaskLogs {
         TaskRun run = ended.run().get();
         try (LogSnapshot snapshot = ended.log().snapshot(false)) {
             if (run.hasStartedAt()) {
-                archive.write(id, snapshot.segments());
+                List<LogSegment> segments = snapshot.segments();
+                int kept = run.getSeries().getProject().isEmpty()
+                        ? segments.size()
+                        : Math.min(segments.size(), PROJECT_SEGMENTS_MAX);
+                archive.write(id, segments.subList(segments.size() - kept, segments.size()));
                 synchronized (this) {
                     archive.commit(id, run);
                     remove(id);

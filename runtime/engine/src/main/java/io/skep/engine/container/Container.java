@@ -70,6 +70,7 @@ public final class Container implements CommitSource {
     private final ContainerdTasks tasks;
     private final ContainerLog log;
     private final Consumer<Container> onRemoved;
+    private final Runnable onStartFailed;
     private final ContainerStorage storage;
     private final RunLauncher launcher;
     private final RestartManager restarts;
@@ -97,8 +98,10 @@ public final class Container implements CommitSource {
             StartGate gate,
             ContainerRecord record,
             ContainerLog log,
-            Consumer<Container> onRemoved) {
+            Consumer<Container> onRemoved,
+            Runnable onStartFailed) {
         this.context = context;
+        this.onStartFailed = onStartFailed;
         this.gate = gate;
         this.tasks =
                 new ContainerdTasks(context.containerd(), context.runtimes().callTimeout());
@@ -320,6 +323,7 @@ public final class Container implements CommitSource {
             lock.unlock();
         }
         if (failure != null) {
+            onStartFailed.run();
             if (record().getHostConfig().getAutoRemove()) {
                 context.executor().execute(this::autoRemove);
             }
@@ -562,6 +566,7 @@ public final class Container implements CommitSource {
                 } else {
                     endRestarts();
                 }
+                onStartFailed.run();
             }
         } finally {
             lock.unlock();

@@ -13,7 +13,6 @@ import io.skep.engine.log.LogDrivers;
 import io.skep.engine.log.TaskLogs;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerRecord;
-import io.skep.engine.record.ContainerState;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.CreateContainer;
 import io.skep.engine.record.EndpointSettings;
@@ -78,6 +77,7 @@ public final class Containers {
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Container> byId = new ConcurrentHashMap<>();
     private final Map<String, String> idByName = new ConcurrentHashMap<>();
+    private volatile Runnable startFailureListener = () -> {};
 
     /**
      * Loads all container records; nothing is started before {@link #recover}.
@@ -95,7 +95,8 @@ public final class Containers {
         this.logs = logs;
         this.defaults = usual;
         for (ContainerRecord record : parts.records().load()) {
-            Container container = new Container(parts, gate, record, logs.open(record), this::unregister);
+            Container container =
+                    new Container(parts, gate, record, logs.open(record), this::unregister, this::onStartFailed);
             parts.taskLogs().add(container.log(), container::record);
             byId.put(record.getId(), container);
             idByName.put(record.getName(), record.getId());
@@ -286,6 +287,34 @@ public final class Containers {
 
     /** Creates a container from an image that need not be in the store. */
     public Container create(String name, CreateContainer request, Image image) {
+        byte[] bytes = new byte[ID_BYTES];
+        random.nextBytes(bytes);
+        return create(
+                ContainerRecord.newBuilder()
+                        .setId(HexFormat.of().formatHex(bytes))
+                        .setName(name)
+                        .setCreated(Times.of(context.clock().instant()))
+                        .build(),
+                request,
+                image);
+    }
+
+    /** Creates a container with the ID, name, image name, time of creation and last exit of another engine's. */
+    public synchronized void createAs(ContainerRecord former, CreateContainer request) {
+        if (byId.containsKey(former.getId())) {
+            throw EngineException.conflict("container " + former.getId() + " already exists");
+        }
+        Image image = images.require(request.getConfig().getImage(), "");
+        var _ = create(
+                former,
+                request.toBuilder()
+                        .setConfig(request.getConfig().toBuilder()
+                                .setImage(former.getConfig().getImage()))
+                        .build(),
+                image);
+    }
+
+    private Container create(ContainerRecord identity, CreateContainer request, Image image) {
         Config config = ContainerConfigMerger.config(request.getConfig(), image.config());
         HostConfig host = ContainerConfigMerger.hostConfig(
                 request.getHostConfig(),
@@ -317,22 +346,20 @@ public final class Containers {
         HealthMonitor.check(config);
         SignalNames.number(config.getStopSignal(), SignalNames.TERM);
 
-        byte[] bytes = new byte[ID_BYTES];
-        random.nextBytes(bytes);
-        String id = HexFormat.of().formatHex(bytes);
+        String id = identity.getId();
         Config named = withHostname(config, host.getNetworkMode(), id);
-        String reserved = reserveName(name, id);
+        String reserved = reserveName(identity.getName(), id);
         ContainerRecord.Builder record = ContainerRecord.newBuilder()
                 .setId(id)
                 .setName(reserved)
-                .setCreated(Times.of(context.clock().instant()))
+                .setCreated(identity.getCreated())
                 .setImageId(image.id())
                 .setManifestDigest(image.manifestDigest())
                 .setPlatform(image.platform())
                 .setConfig(named)
                 .setHostConfig(host)
                 .putAllEndpoints(request.getNetworkingConfig().getEndpointsConfigMap())
-                .setState(ContainerState.newBuilder().setStatus(ContainerStatus.CREATED))
+                .setState(identity.getState())
                 .setSnapshotter(context.layers().snapshotter());
         if (request.hasOrigin()) {
             record.setOrigin(request.getOrigin());
@@ -353,7 +380,7 @@ public final class Containers {
             gate.checkCreation(complete);
             Files.createDirectories(context.records().directory(id));
             log = logs.open(complete);
-            Container container = new Container(context, gate, complete, log, this::unregister);
+            Container container = new Container(context, gate, complete, log, this::unregister, this::onStartFailed);
             container.create(image);
             context.taskLogs().add(log, container::record);
             byId.put(id, container);
@@ -495,6 +522,22 @@ public final class Containers {
                     + "\". You have to remove (or rename) that container to be able to reuse that name.");
         }
         return wanted;
+    }
+
+    /** Returns the labels of a container's image. */
+    public Map<String, String> imageLabels(ContainerRecord container) {
+        return images.require(container.getImageId(), container.getPlatform())
+                .config()
+                .getLabelsMap();
+    }
+
+    /** Sets the one listener for failed starts, for which Docker has no event. It must not block. */
+    public void setStartFailureListener(Runnable listener) {
+        startFailureListener = listener;
+    }
+
+    private void onStartFailed() {
+        startFailureListener.run();
     }
 
     public TaskLogs taskLogs() {

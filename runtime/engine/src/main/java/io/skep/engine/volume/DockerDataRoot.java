@@ -2,13 +2,15 @@ package io.skep.engine.volume;
 
 import io.skep.engine.record.HostConfig;
 import io.skep.engine.record.Mount;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
  * Redirects bind mounts of Docker's {@code volumes} and {@code containers} directories to this engine's, which have the
  * same layout. Stacks such as Portainer's agent and log collectors name Docker's paths, and the same service may also
- * run on Docker Engines. A source that exists on the host is never redirected.
+ * run on Docker Engines. A source that exists on the host is redirected only if it is an adoption's mount of the same
+ * files, which may be read-only.
  *
  * @param docker Docker's data root
  * @param own the directory with this engine's {@code volumes} and {@code containers}
@@ -37,10 +39,16 @@ public record DockerDataRoot(Path docker, Path own) {
         }
         Path path = Path.of(source).normalize();
         boolean known = path.startsWith(docker.resolve("volumes")) || path.startsWith(docker.resolve("containers"));
-        if (!known || Files.exists(path)) {
+        if (!known) {
             return source;
         }
         Path counterpart = own.resolve(docker.relativize(path));
-        return Files.exists(counterpart) ? counterpart.toString() : source;
+        try {
+            return Files.exists(counterpart) && (Files.notExists(path) || Files.isSameFile(path, counterpart))
+                    ? counterpart.toString()
+                    : source;
+        } catch (IOException _) {
+            return source;
+        }
     }
 }

@@ -273,6 +273,11 @@ public final class Firewall {
         for (Bridge bridge : rules.bridges()) {
             String in = "oifname \"" + bridge.name() + "\" iifname != \"" + bridge.name() + "\"";
             if (bridge.internal()) {
+                // Only the HTTPS proxies of other nodes get this far through a tunnel.
+                for (String tunnel : rules.tunnels()) {
+                    line(text, "iifname \"", tunnel, "\" oifname \"", bridge.name(), "\" ct status dnat accept");
+                    line(text, "iifname \"", bridge.name(), "\" oifname \"", tunnel, "\" ct direction reply accept");
+                }
                 line(text, in, " drop");
                 line(text, "iifname \"", bridge.name(), "\" oifname != \"", bridge.name(), "\" drop");
             } else {

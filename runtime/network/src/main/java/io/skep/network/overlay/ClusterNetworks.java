@@ -536,6 +536,11 @@ public final class ClusterNetworks implements AutoCloseable {
         services.setProxyBackends(backends);
     }
 
+    /** See {@link ServiceNetwork#setStandaloneAddresses}. */
+    public void setStandaloneAddresses(Map<String, InetAddress> addresses) {
+        services.setStandaloneAddresses(addresses);
+    }
+
     /** Returns {@link ServiceNetwork#proxyTargets}. */
     public Map<ProxyBackend, ProxyTargets> proxyTargets() {
         return services.proxyTargets();

@@ -105,6 +105,11 @@ public final class KernelServiceNetwork implements ServiceNetwork {
     }
 
     @Override
+    public void setStandaloneAddresses(Map<String, InetAddress> addresses) {
+        mesh.setStandaloneAddresses(addresses);
+    }
+
+    @Override
     public Map<ProxyBackend, ProxyTargets> proxyTargets() {
         return mesh.proxyTargets();
     }

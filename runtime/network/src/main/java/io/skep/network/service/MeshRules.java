@@ -62,6 +62,8 @@ final class MeshRules {
               # An application must not take the proxy's clients for LAN clients. The task's node sets the final address.
               oifname "BRIDGE" meta mark PROXY_TAG snat to PROXY_ADDRESS
               oifname "BRIDGE" ct original ip daddr PROXY_RANGE snat to PROXY_ADDRESS
+              # A standalone container on another bridge sees that bridge's address.
+              meta mark PROXY_TAG masquerade
               oifname "LINK" ct original ip daddr PROXY_RANGE masquerade
               oifname "LINK" ip saddr 127.0.0.0/8 HOST
               oifname "LINK" ip saddr @own HOST

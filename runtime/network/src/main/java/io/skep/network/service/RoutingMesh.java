@@ -24,6 +24,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -134,6 +135,7 @@ final class RoutingMesh {
     private final Map<String, PublishedService> services = new TreeMap<>();
     private Map<InetAddress, InetAddress> peers = Map.of();
     private Map<String, ProxyBackend> proxyBackends = Map.of();
+    private Map<String, InetAddress> standaloneAddresses = Map.of();
 
     /** Serializes changes to the kernel state. */
     private final ReentrantLock kernel = new ReentrantLock();
@@ -190,6 +192,19 @@ final class RoutingMesh {
             proxyBackends = Map.copyOf(backends);
         }
         scheduleUpdate();
+    }
+
+    void setStandaloneAddresses(Map<String, InetAddress> addresses) {
+        boolean affected;
+        synchronized (stateLock) {
+            affected = proxyBackends.keySet().stream()
+                    .map(ProxyBackend::serviceId)
+                    .anyMatch(id -> !Objects.equals(addresses.get(id), standaloneAddresses.get(id)));
+            standaloneAddresses = Map.copyOf(addresses);
+        }
+        if (affected) {
+            scheduleUpdate();
+        }
     }
 
     Map<ProxyBackend, ProxyTargets> proxyTargets() {
@@ -439,12 +454,18 @@ final class RoutingMesh {
         List<PublishedService> all;
         Map<InetAddress, InetAddress> hosts;
         Map<ProxyBackend, Map<List<Port>, List<Task>>> proxied = new HashMap<>();
+        List<StandaloneRoute> standalone = new ArrayList<>();
         synchronized (stateLock) {
             all = List.copyOf(services.values());
             hosts = peers;
             proxyBackends.forEach((id, backend) -> {
                 PublishedService service = services.get(ProxyBackend.serviceId(id));
-                proxied.put(backend, service == null ? Map.of() : service.tasks());
+                if (backend.standalone() == null) {
+                    proxied.put(backend, service == null ? Map.of() : service.tasks());
+                } else {
+                    standalone.add(new StandaloneRoute(
+                            backend, backend.standalone(), standaloneAddresses.get(ProxyBackend.serviceId(id))));
+                }
             });
         }
         Map<HostPort, String> names = new HashMap<>();
@@ -491,6 +512,8 @@ final class RoutingMesh {
         targetsByPort.forEach((port, enabled) ->
                 ports.translatedAddress(port).ifPresent(address -> publish(port, address, enabled, wanted)));
         proxied.forEach((backend, tasks) -> publishToProxy(backend, tasks, state.stock != null, wanted));
+        standalone.forEach(route ->
+                openBackend(route.backend(), route.open(state.ingress.vtep(), hosts, wanted.rules()), false, wanted));
         return wanted;
     }
 
@@ -684,10 +707,16 @@ final class RoutingMesh {
                 }
             }
         });
-        List<String> targets = List.copyOf(byTask.values());
         boolean onDocker = tasksByPorts.values().stream()
                 .flatMap(List::stream)
                 .anyMatch(task -> task.enabled() && task.location() instanceof Location.DockerNode);
+        openBackend(backend, byTask, onDocker, wanted);
+    }
+
+    /** @param byTask the DNAT targets */
+    private void openBackend(
+            ProxyBackend backend, Map<InetAddress, String> byTask, boolean onDocker, DesiredState wanted) {
+        List<String> targets = List.copyOf(byTask.values());
         ProxyTargets known = proxyTargets.get(backend);
         wanted.proxied()
                 .put(

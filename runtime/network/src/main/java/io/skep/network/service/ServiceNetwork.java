@@ -177,6 +177,11 @@ public interface ServiceNetwork extends AutoCloseable {
     /** Sets the services that this node's HTTPS proxy reaches, by id. */
     void setProxyBackends(Map<String, ProxyBackend> backends);
 
+    /**
+     * Sets the bridge addresses of this node's standalone containers that proxies may reach, by their services' ids.
+     */
+    void setStandaloneAddresses(Map<String, InetAddress> addresses);
+
     /** Returns the tasks behind the proxy's backends, as last applied to the kernel; empty without the routing mesh. */
     Map<ProxyBackend, ProxyTargets> proxyTargets();
 

@@ -37,6 +37,9 @@ final class RecordingServiceNetwork implements ServiceNetwork {
     private final List<Runnable> waiting = new ArrayList<>();
 
     @Override
+    public void setStandaloneAddresses(Map<String, InetAddress> addresses) {}
+
+    @Override
     public void setProxyBackends(Map<String, ProxyBackend> backends) {}
 
     @Override

@@ -4,13 +4,14 @@ import io.skep.api.backend.ClusterProvider;
 import io.skep.api.http.Router;
 import io.skep.api.usage.AvailabilityRunner;
 import io.skep.apitypes.app.AppRoutes;
+import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.data.verdict.VerdictCache;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
 import java.util.function.Supplier;
 
-/** {@code /skep/apps}. It reads only this manager's memory. */
+/** {@code /skep/apps} and {@code /skep/projects}. It reads only this manager's memory. */
 public final class AppEndpoints {
     private final ClusterProvider clusterProvider;
     private final Supplier<CallerPermissions> permissions;
@@ -30,6 +31,12 @@ public final class AppEndpoints {
             ClusterState state = cluster.lastKnownState();
             return new AppSummaries(state, AvailabilityRunner.observes(cluster), cluster.now())
                     .list(permissions.get(), verdicts);
+        });
+        router.add(AppRoutes.PROJECTS, _ -> {
+            ClusterAccess cluster = clusterProvider.cluster();
+            ClusterState state = cluster.lastKnownState();
+            return new ProjectSummaries(state, AvailabilityRunner.observes(cluster), cluster.now())
+                    .list(AuthorizedView.of(state, permissions.get()));
         });
     }
 }

@@ -101,17 +101,8 @@ final class AppSummaries {
                 names,
                 volumes,
                 health(app),
-                entrances.stream()
-                        .filter(entrance -> entrance.isRoute()
-                                && !entrance.route().getHost().startsWith("*"))
-                        .map(Entrance::address)
-                        .sorted()
-                        .toList(),
-                entrances.stream()
-                        .map(Entrance::audience)
-                        .reduce(Audience::union)
-                        .map(Audience::text)
-                        .orElse(""),
+                links(entrances),
+                audience(entrances),
                 verdict,
                 verdict == null ? "" : verdict.describe(),
                 backups.of(names, volumes),
@@ -121,11 +112,29 @@ final class AppSummaries {
                         .toList());
     }
 
+    static List<String> links(List<Entrance> entrances) {
+        return entrances.stream()
+                .filter(entrance ->
+                        entrance.isRoute() && !entrance.route().getHost().startsWith("*"))
+                .map(Entrance::address)
+                .sorted()
+                .toList();
+    }
+
+    static String audience(List<Entrance> entrances) {
+        return entrances.stream()
+                .map(Entrance::audience)
+                .reduce(Audience::union)
+                .map(Audience::text)
+                .orElse("");
+    }
+
     private AppSummary.@Nullable Health health(AvailabilitySubject app) {
         AvailabilitySpan span = observations.get(app);
-        if (span == null) {
-            return null;
-        }
+        return span == null ? null : health(span, hasQuorum);
+    }
+
+    static AppSummary.Health health(AvailabilitySpan span, boolean hasQuorum) {
         return hasQuorum
                 ? new AppSummary.Health(
                         AvailabilitySummary.state(span), AvailabilitySummary.code(span), span.getCause())

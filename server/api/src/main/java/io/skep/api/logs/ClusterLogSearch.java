@@ -85,6 +85,7 @@ final class ClusterLogSearch implements AutoCloseable {
     private List<Node> nodes() {
         return cluster.lastKnownState().nodes().values().stream()
                 .filter(NodeLogStream::isSupportedBy)
+                .filter(node -> query.getNodeId().isEmpty() || query.getNodeId().equals(node.getId()))
                 .toList();
     }
 
@@ -123,8 +124,12 @@ final class ClusterLogSearch implements AutoCloseable {
         if (!unknown.isEmpty()) {
             throw new ApiException(
                     404,
-                    "no such stack, service or task, and no kept logs: "
-                            + unknown.iterator().next().replaceFirst("^(stack|service):", "")
+                    "no such "
+                            + (unknown.iterator().next().matches("(project|container):.*")
+                                    ? "project or service"
+                                    : "stack, service or task")
+                            + ", and no kept logs: "
+                            + unknown.iterator().next().replaceFirst("^(stack|service|project|container):", "")
                             + warnings.stream().map(warning -> "; " + warning).collect(Collectors.joining()));
         }
     }

@@ -6,6 +6,8 @@ import io.skep.apitypes.log.CrashLoopFailures;
 import io.skep.apitypes.log.LogCalls;
 import io.skep.common.Times;
 import io.skep.control.model.TaskStates;
+import io.skep.control.project.Project;
+import io.skep.control.status.explain.ProjectHealth;
 import io.skep.engine.log.CrashLoops;
 import io.skep.engine.record.LogQuery;
 import io.skep.engine.record.LogSeries;
@@ -14,6 +16,7 @@ import io.skep.engine.record.TaskRuns;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
+import io.skep.wire.ProjectContainer;
 import io.skep.wire.Task;
 import io.skep.wire.TaskState;
 import java.time.Duration;
@@ -51,7 +54,8 @@ final class CrashLoopReport {
         Map<TaskRun, Node> runs = failed.isEmpty() ? Map.of() : runs(failed.get());
         List<TaskRun> loop = CrashLoops.latest(runs.keySet());
         List<TaskRun> ends = loop.size() <= 1 ? loop : List.of(loop.getFirst(), loop.getLast());
-        var lines = ParallelCalls.each(ends, run -> lastLines(run, Objects.requireNonNull(runs.get(run))), TIMEOUT);
+        var lines = ParallelCalls.each(
+                ends, run -> lastLines(run.getTaskId(), Objects.requireNonNull(runs.get(run))), TIMEOUT);
         return new CrashLoopFailures(
                 ends.stream()
                         .map(run -> new CrashLoopFailures.Failure(
@@ -61,6 +65,28 @@ final class CrashLoopReport {
                                 Times.of(run.getFinishedAt()),
                                 run.getFailure(),
                                 lines.get(ends.indexOf(run)).value().orElse(List.of())))
+                        .toList(),
+                List.copyOf(warnings));
+    }
+
+    /** Describes the container of a project that began to fail first. The others may fail because of it. */
+    CrashLoopFailures describe(Project project) throws InterruptedException {
+        List<ProjectContainer> first = project.containers().stream()
+                .filter(ProjectHealth::isFailing)
+                .min(Comparator.comparing(container -> Times.of(container.getSince())))
+                .stream()
+                .toList();
+        return new CrashLoopFailures(
+                ParallelCalls.each(first, container -> lastLines(container.getId(), project.node()), TIMEOUT).stream()
+                        .map(lines -> new CrashLoopFailures.Failure(
+                                lines.target().getId(),
+                                lines.target().getName(),
+                                access.nameOf(project.node()),
+                                Times.of(lines.target().getSince()),
+                                lines.target().getCause().isEmpty()
+                                        ? "its health check fails"
+                                        : lines.target().getCause(),
+                                lines.value().orElse(List.of())))
                         .toList(),
                 List.copyOf(warnings));
     }
@@ -105,15 +131,12 @@ final class CrashLoopReport {
         return runs;
     }
 
-    private List<String> lastLines(TaskRun run, Node node) throws InterruptedException {
+    private List<String> lastLines(String taskId, Node node) throws InterruptedException {
         List<String> lines = new ArrayList<>();
         try (NodeLogStream stream = new NodeLogStream(node, reason -> warnings.add(access.incomplete(node, reason)))) {
             stream.open(
                     cluster,
-                    LogQuery.newBuilder()
-                            .addNames(run.getTaskId())
-                            .setTail(LINES)
-                            .build());
+                    LogQuery.newBuilder().addNames(taskId).setTail(LINES).build());
             stream.count((_, _, _) -> {});
             for (FoundLine line = stream.next(); line != null && lines.size() < LINES; line = stream.next()) {
                 lines.add(line.text().toStringUtf8().stripTrailing());

@@ -23,8 +23,8 @@ final class LogAccess {
     }
 
     /**
-     * A removed service is judged by its recorded labels. The request log covers all stacks, so only administrators
-     * read it.
+     * A removed service is judged by its recorded labels. Only administrators read the request log, which covers all
+     * stacks, and the logs of projects.
      */
     boolean allows(LogSeries series, Node node) {
         CallerPermissions caller = permissions.get();

@@ -3,6 +3,7 @@ package io.skep.api.logs;
 import io.skep.api.http.JsonOut;
 import io.skep.apitypes.log.LogSearchEntry;
 import io.skep.common.Times;
+import io.skep.engine.log.LogFilter;
 import io.skep.engine.record.LogSeries;
 import io.skep.wire.Node;
 import java.io.IOException;
@@ -28,7 +29,7 @@ final class LogResponse {
      */
     synchronized String sourceName(LogSeries series, Node node) {
         String nodeName = nodeName(node);
-        if (series.getServiceId().isEmpty()) {
+        if (LogFilter.isRequestLog(series)) {
             return "proxy." + nodeName;
         }
         return series.getName().endsWith(node.getId()) && !nodeName.isEmpty()
@@ -49,13 +50,21 @@ final class LogResponse {
                 null,
                 Times.formatFixedWidth(line.time()),
                 sourceName(line.series(), line.node()),
-                line.series().getServiceName(),
+                serviceName(line.series()),
                 line.taskId(),
                 nodeName(line.node()),
                 line.stderr() ? "stderr" : "stdout",
                 line.text().toStringUtf8(),
                 "",
                 false));
+    }
+
+    private static String serviceName(LogSeries series) {
+        return series.getServiceName()
+                .substring(
+                        series.getProject().isEmpty()
+                                ? 0
+                                : series.getServiceName().lastIndexOf(':') + 1);
     }
 
     synchronized void warning(String text) throws IOException {

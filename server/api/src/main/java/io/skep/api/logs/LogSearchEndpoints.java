@@ -11,7 +11,9 @@ import io.skep.apitypes.log.CrashLoopFailures;
 import io.skep.apitypes.log.LogRoutes;
 import io.skep.apitypes.log.LogSearchQuery;
 import io.skep.common.Times;
+import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
+import io.skep.control.project.Project;
 import io.skep.engine.log.LogFilter;
 import io.skep.engine.record.LogQuery;
 import io.skep.manager.ClusterAccess;
@@ -24,6 +26,7 @@ import io.skep.wire.ApiCaller;
 import io.skep.wire.Task;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,13 +57,24 @@ public final class LogSearchEndpoints {
 
     private Reply search(String names, LogSearchQuery request) throws InterruptedException {
         ClusterAccess cluster = clusterProvider.cluster();
-        LogQuery query = query(names, request, cluster);
+        LogQuery all = query(names, request, cluster);
+        LogQuery query = request.node().isEmpty()
+                ? all
+                : all.toBuilder()
+                        .setNodeId(ObjectLookup.findReadyNode(
+                                        AuthorizedView.of(cluster.lastKnownState(), permissions.get()), request.node())
+                                .getId())
+                        .build();
         if (query.getNamesList().contains(LogFilter.REQUEST_LOG)
                 && !permissions.get().isAdministrator()) {
             throw new ApiException(
                     403, "access denied: the request log covers all stacks, so it requires the admin role");
         }
         LogAccess access = new LogAccess(cluster, permissions);
+        if (!permissions.get().isAdministrator()
+                && query.getNamesList().stream().anyMatch(name -> name.matches("(project|container):.*"))) {
+            throw new ApiException(403, "access denied: the logs of a project require the admin role");
+        }
         // The body may never be written, so nothing stays open after the check of the names.
         try (ClusterLogSearch check = new ClusterLogSearch(
                 cluster,
@@ -128,6 +142,12 @@ public final class LogSearchEndpoints {
         ClusterAccess cluster = clusterProvider.cluster();
         LogAccess access = new LogAccess(cluster, permissions);
         ClusterState state = access.visibleState();
+        List<Project> projects = id.contains(":") && permissions.get().isAdministrator()
+                ? Project.named(state, id.replaceFirst(":", "/"))
+                : List.of();
+        if (projects.size() == 1) {
+            return new CrashLoopReport(cluster, access).describe(projects.getFirst());
+        }
         Task task = state.tasks().get(id);
         String serviceId =
                 task == null ? ObjectLookup.find(state, Kind.SERVICE, id).getId() : task.getServiceId();

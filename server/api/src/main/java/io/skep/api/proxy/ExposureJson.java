@@ -5,9 +5,14 @@ import io.skep.control.network.exposure.AdmittedUsers;
 import io.skep.control.network.exposure.Audience;
 import io.skep.control.network.exposure.Entrance;
 import io.skep.control.network.exposure.Exposure;
+import io.skep.control.network.proxy.ProjectService;
 import io.skep.control.network.proxy.RouteTable;
+import io.skep.control.project.Project;
+import io.skep.control.project.ProjectPolicy;
 import io.skep.store.ClusterState;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Describes the exposure of what a caller may see. */
@@ -16,9 +21,15 @@ final class ExposureJson {
 
     static List<ExposureEntry> describe(ClusterState state, ClusterState visible) {
         Exposure exposure = Exposure.of(state);
+        Set<Entrance.Owner> projects = Project.all(visible).stream()
+                .filter(project -> ProjectPolicy.of(state, project.node()) != ProjectPolicy.QUIET)
+                .flatMap(project -> ProjectService.of(project).stream())
+                .map(Entrance.Owner::of)
+                .collect(Collectors.toSet());
         return exposure.entrances().stream()
                 .filter(entrance -> switch (entrance.owner().type()) {
                     case SERVICE -> visible.services().byName(entrance.owner().name()) != null;
+                    case PROJECT -> projects.contains(entrance.owner());
                     case DEVICE -> RouteTable.settings(visible).getExternalRoutesCount() > 0;
                     case DASHBOARD -> true;
                 })
@@ -31,6 +42,7 @@ final class ExposureJson {
         return new ExposureEntry(
                 switch (entrance.owner().type()) {
                     case SERVICE -> ExposureEntry.Type.SERVICE;
+                    case PROJECT -> ExposureEntry.Type.PROJECT;
                     case DEVICE -> ExposureEntry.Type.DEVICE;
                     case DASHBOARD -> ExposureEntry.Type.DASHBOARD;
                 },

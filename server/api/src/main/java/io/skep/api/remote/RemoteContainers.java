@@ -18,6 +18,7 @@ import io.skep.common.EngineException;
 import io.skep.common.json.JsonTree;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.NodeCapabilities;
+import io.skep.control.project.Project;
 import io.skep.engine.Engine;
 import io.skep.manager.ClusterAccess;
 import io.skep.manager.relay.NodeCallStream;
@@ -35,14 +36,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes requests for the containers of tasks on other nodes: any manager forwards them to the node that runs the
- * container, which responds as on its own socket.
+ * Routes requests for the containers of tasks and projects on other nodes: any manager forwards them to the node that
+ * runs the container, which responds as on its own socket.
  *
  * <p>An exec ID is prefixed with the ID of its node, so that any manager can route later requests for it.
  */
 public final class RemoteContainers implements Router.Interceptor {
 
     private static final String NODE_END = ".";
+
+    /** Docker's API lists no project of another node, so only a full ID means such a container. */
+    private static final int ID_LENGTH = 64;
 
     private final SwarmNode self;
     private final EngineProvider engine;
@@ -79,7 +83,15 @@ public final class RemoteContainers implements Router.Interceptor {
         }
         if (ofContainer) {
             TaskContainers.TaskContainer found = container(cluster, task == null ? reference : task);
-            return found == null ? null : dispatch(request, call, cluster, reference, found);
+            if (found != null) {
+                return dispatch(request, call, cluster, reference, found);
+            }
+            Project project = reference.length() == ID_LENGTH
+                    ? Project.withContainer(cluster.localState(), reference).orElse(null)
+                    : null;
+            return project == null
+                    ? null
+                    : dispatch(request, call, cluster, reference, new Target(project.node(), reference));
         }
         Target target = process(cluster.localState(), reference);
         return target == null ? null : dispatch(request, call, cluster, reference, target);

@@ -6,15 +6,17 @@ import io.skep.apitypes.usage.UsageCalls;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerUsage;
+import io.skep.engine.project.LocalProject;
 import io.skep.linux.DiskSpace;
 import io.skep.linux.HostUsage;
 import io.skep.wire.NodeUsage;
-import io.skep.wire.TaskUsage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +41,8 @@ public final class LocalUsageEndpoint {
 
     private record TaskSample(long nanos, double cpuSeconds, long memoryBytes) {}
 
-    private record Sample(long nanos, HostUsage host, Map<String, TaskSample> tasks) {
+    /** @param tasks by task ID, or by container ID for the containers of projects */
+    private record Sample(long nanos, HostUsage host, Map<String, TaskSample> tasks, Set<String> ofProjects) {
         boolean isOlderThan(Duration age) {
             return System.nanoTime() - nanos > age.toNanos();
         }
@@ -79,8 +82,16 @@ public final class LocalUsageEndpoint {
     private Sample sample() {
         Map<String, TaskSample> tasks = new HashMap<>();
         boolean ready = engine != null && engine.description().ready();
+        Set<String> ofProjects = new HashSet<>();
+        if (engine != null && ready) {
+            LocalProject.all(engine.containers())
+                    .forEach(project -> project.members()
+                            .forEach(member -> ofProjects.add(member.record().getId())));
+        }
         for (Container container : engine != null && ready ? engine.containers().listed() : List.<Container>of()) {
-            String taskId = container.record().getConfig().getLabelsOrDefault(TASK_LABEL, "");
+            String taskId = ofProjects.contains(container.id())
+                    ? container.id()
+                    : container.record().getConfig().getLabelsOrDefault(TASK_LABEL, "");
             ContainerUsage counters = taskId.isEmpty() ? null : container.usage();
             double cpuSeconds = counters == null ? -1 : counters.cpuSeconds();
             if (counters != null && cpuSeconds >= 0) {
@@ -90,7 +101,7 @@ public final class LocalUsageEndpoint {
                                 System.nanoTime(), cpuSeconds, counters.memory().workingSetBytes()));
             }
         }
-        return new Sample(System.nanoTime(), HostUsage.read(), tasks);
+        return new Sample(System.nanoTime(), HostUsage.read(), tasks, ofProjects);
     }
 
     private NodeUsage between(Sample before, Sample now) {
@@ -108,10 +119,10 @@ public final class LocalUsageEndpoint {
             // A task without an earlier sample has started since.
             TaskSample earlier = before.tasks().getOrDefault(taskId, new TaskSample(before.nanos(), 0, 0));
             double cpu = (task.cpuSeconds() - earlier.cpuSeconds()) * 1e9 / (task.nanos() - earlier.nanos());
-            result.addTasks(TaskUsage.newBuilder()
+            (now.ofProjects().contains(taskId) ? result.addContainersBuilder() : result.addTasksBuilder())
                     .setTaskId(taskId)
                     .setCpu(Math.clamp(cpu, 0, host.cpus()))
-                    .setMemoryBytes(task.memoryBytes()));
+                    .setMemoryBytes(task.memoryBytes());
         });
         return result.build();
     }

@@ -18,11 +18,13 @@ import io.skep.apitypes.volume.DataOperation;
 import io.skep.control.data.verdict.VerdictCache;
 import io.skep.control.data.verdict.Verdicts;
 import io.skep.control.model.Nodes;
+import io.skep.control.project.Project;
 import io.skep.control.status.explain.Acknowledgements;
 import io.skep.control.status.explain.ClusterConditions;
 import io.skep.control.status.explain.ClusterStatus;
 import io.skep.control.status.explain.FindingSubjects;
 import io.skep.control.status.explain.FloatingAddressStatus;
+import io.skep.control.status.explain.ProjectHealth;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.control.status.explain.RecentDeployments;
 import io.skep.control.status.explain.StackUpdateFindings;
@@ -141,7 +143,8 @@ public final class StatusEndpoints {
                 null,
                 null,
                 List.of(),
-                List.of());
+                List.of(),
+                null);
     }
 
     private static StatusReport.Quorum quorum(QuorumStatus quorum, ClusterState visible, boolean withCounts) {
@@ -189,7 +192,7 @@ public final class StatusEndpoints {
                         log));
             case ACTIVE -> {}
         }
-        return report(hostname, findings, List.of(), null, null, null, List.of(), List.of());
+        return report(hostname, findings, List.of(), null, null, null, List.of(), List.of(), null);
     }
 
     private StatusReport ofCluster(ClusterAccess cluster, boolean administrator) {
@@ -225,7 +228,25 @@ public final class StatusEndpoints {
                 new StatusReport.NodeCounts(nodes.size(), ready),
                 new StatusReport.ServiceCounts(visible.services().size(), status.healthyServices(), stopped),
                 new ActivityJson(visible).all(),
-                forCaller(state, verdicts));
+                forCaller(state, verdicts),
+                projects(state, visible, now));
+    }
+
+    private static StatusReport.@Nullable ProjectCounts projects(
+            ClusterState state, ClusterState visible, Instant now) {
+        List<ProjectHealth> all = Project.all(visible).stream()
+                .map(project -> ProjectHealth.of(state, project, now))
+                .toList();
+        return all.isEmpty()
+                ? null
+                : new StatusReport.ProjectCounts(
+                        all.size(),
+                        all.stream()
+                                .filter(each -> each.isStopped()
+                                        || (each.faults().isEmpty()
+                                                && !Nodes.isDown(each.project().node())))
+                                .count(),
+                        all.stream().filter(ProjectHealth::isStopped).count());
     }
 
     /** Returns all findings that the caller sees, whether they are acknowledged or not. */
@@ -283,7 +304,8 @@ public final class StatusEndpoints {
             StatusReport.@Nullable NodeCounts nodes,
             StatusReport.@Nullable ServiceCounts services,
             List<DataOperation> operations,
-            List<AppVerdict> apps) {
+            List<AppVerdict> apps,
+            StatusReport.@Nullable ProjectCounts projects) {
         List<Finding> notices = findings.stream()
                 .filter(finding -> finding.severity() == Severity.NOTICE)
                 .toList();
@@ -304,7 +326,8 @@ public final class StatusEndpoints {
                 Math.max(0, problems.size() - FINDINGS_MAX),
                 operations,
                 apps,
-                first(acknowledged));
+                first(acknowledged),
+                projects);
     }
 
     private static List<StatusEntry> first(List<Finding> findings) {

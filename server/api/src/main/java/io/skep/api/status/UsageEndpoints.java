@@ -10,6 +10,7 @@ import io.skep.apitypes.usage.UsageRoutes;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskStates;
+import io.skep.control.project.Project;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -33,6 +34,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,7 +92,27 @@ public final class UsageEndpoints {
                 .map(service -> describeService(visible, service, byService.getOrDefault(service.getId(), List.of())))
                 .toList();
         return new UsageReport(
-                nodes.stream().map(UsageEndpoints::describeNode).toList(), services, query.tasks() ? tasks : null);
+                nodes.stream().map(UsageEndpoints::describeNode).toList(),
+                services,
+                query.tasks() ? tasks : null,
+                nodes.stream().flatMap(UsageEndpoints::describeProjects).toList());
+    }
+
+    private static Stream<UsageReport.ProjectUsage> describeProjects(NodeResult result) {
+        Map<String, TaskUsage> byId = new HashMap<>();
+        result.usage().getContainersList().forEach(usage -> byId.put(usage.getTaskId(), usage));
+        return Project.of(result.node()).stream()
+                .map(project -> {
+                    List<TaskUsage> own = project.containers().stream()
+                            .flatMap(container -> Stream.ofNullable(byId.get(container.getId())))
+                            .toList();
+                    return new UsageReport.ProjectUsage(
+                            project.qualifiedName(),
+                            own.size(),
+                            rounded(own.stream().mapToDouble(TaskUsage::getCpu).sum()),
+                            own.stream().mapToLong(TaskUsage::getMemoryBytes).sum());
+                })
+                .filter(usage -> usage.containers() > 0);
     }
 
     private static List<NodeResult> ask(ClusterAccess cluster, ClusterState visible) throws InterruptedException {

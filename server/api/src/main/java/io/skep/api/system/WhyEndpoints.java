@@ -9,7 +9,9 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.apitypes.status.Explanation;
 import io.skep.apitypes.status.StatusRoutes;
 import io.skep.common.text.EditDistance;
+import io.skep.control.project.Project;
 import io.skep.control.status.explain.Explainer;
+import io.skep.control.status.explain.ProjectExplainer;
 import io.skep.control.status.explain.RouteExplainer;
 import io.skep.store.ClusterState;
 import io.skep.store.Kind;
@@ -23,11 +25,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** {@code /skep/why/NAME}: explains the state of a service, task or node. A Skep extension. */
 public final class WhyEndpoints {
-    private static final Set<String> TYPES = Set.of("", "service", "task", "node", "route");
+    private static final Set<String> TYPES = Set.of("", "service", "task", "node", "route", "project");
 
     private final ClusterProvider clusterProvider;
     private final UnaryOperator<ClusterState> authorizedView;
@@ -57,7 +60,8 @@ public final class WhyEndpoints {
 
     private Explanation explain(String name, String type) {
         if (!TYPES.contains(type)) {
-            throw new ApiException(400, "invalid type \"" + type + "\": expected service, task, node or route");
+            throw new ApiException(
+                    400, "invalid type \"" + type + "\": expected service, task, node, route or project");
         }
         ClusterState state = clusterProvider.cluster().read();
         ClusterState visible = authorizedView.apply(state);
@@ -69,6 +73,8 @@ public final class WhyEndpoints {
         Explanation explanation = switch (found) {
             case Service service -> explainer.explain(unfiltered(state, Kind.SERVICE, service));
             case Task task -> explainer.explain(unfiltered(state, Kind.TASK, task));
+            case Project project ->
+                new ProjectExplainer(state, visible, clusterProvider.cluster().now()).explain(project);
             case ProxyRoute route -> routes.explain(route);
             default -> explainer.explain(unfiltered(state, Kind.NODE, (Node) found));
         };
@@ -81,7 +87,7 @@ public final class WhyEndpoints {
         return whole == null ? visible : whole;
     }
 
-    /** Resolves a service, node, task or route. A short task name refers to the newest task in its slot. */
+    /** Resolves a service, node, task, route or project. A short task name refers to the newest task in its slot. */
     private static Object find(ClusterState state, RouteExplainer routes, String type, String name) {
         List<Kind<?>> kinds = Stream.<Kind<?>>of(Kind.SERVICE, Kind.NODE, Kind.TASK)
                 .filter(kind -> type.isEmpty() || kind.toString().equals(type))
@@ -106,6 +112,18 @@ public final class WhyEndpoints {
         ProxyRoute route = type.isEmpty() || type.equals("route") ? routes.find(name) : null;
         if (route != null) {
             return route;
+        }
+        List<Project> projects = type.isEmpty() || type.equals("project") ? Project.named(state, name) : List.of();
+        if (projects.size() > 1) {
+            throw new ApiException(
+                    400,
+                    "project " + name + " is on several nodes; choose one of "
+                            + projects.stream()
+                                    .map(Project::qualifiedName)
+                                    .sorted()
+                                    .collect(Collectors.joining(", ")));
+        } else if (!projects.isEmpty()) {
+            return projects.getFirst();
         }
         throw new ApiException(
                 404,

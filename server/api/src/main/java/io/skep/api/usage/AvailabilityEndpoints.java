@@ -6,8 +6,10 @@ import io.skep.api.http.Router;
 import io.skep.apitypes.usage.AppAvailability;
 import io.skep.apitypes.usage.AvailabilityReport;
 import io.skep.apitypes.usage.UsageRoutes;
+import io.skep.control.access.AuthorizedView;
 import io.skep.control.access.CallerPermissions;
 import io.skep.control.model.Lookups;
+import io.skep.control.project.Project;
 import io.skep.control.status.explain.AppObservations;
 import io.skep.manager.ClusterAccess;
 import io.skep.store.ClusterState;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -114,11 +117,18 @@ public final class AvailabilityEndpoints {
         CallerPermissions rights = permissions.get();
         Map<AvailabilitySubject, List<Service>> services = AppObservations.services(state);
         Service named = state.services().byName(name);
+        Set<String> projects = Project.all(AuthorizedView.of(state, rights)).stream()
+                .map(Project::qualifiedName)
+                .collect(Collectors.toSet());
         return apps.distinct()
                 .filter(app -> name.isEmpty()
                         || app.getName().equals(name)
+                        || (app.getKind().equals(AppObservations.PROJECT)
+                                && app.getName().endsWith("/" + name))
                         || (named != null && AppObservations.appOf(named).equals(app)))
-                .filter(app -> isVisible(rights, app, services.getOrDefault(app, List.of())))
+                .filter(app -> app.getKind().equals(AppObservations.PROJECT)
+                        ? rights.isAdministrator() || projects.contains(app.getName())
+                        : isVisible(rights, app, services.getOrDefault(app, List.of())))
                 .sorted(Comparator.comparing(AvailabilitySubject::getName).thenComparing(AvailabilitySubject::getKind))
                 .toList();
     }

@@ -8,6 +8,7 @@ import io.skep.common.LeaderJob;
 import io.skep.common.LeaderRunner;
 import io.skep.control.model.NodeCapabilities;
 import io.skep.control.network.proxy.RouteTable;
+import io.skep.control.project.Project;
 import io.skep.control.status.explain.AppObservations;
 import io.skep.control.status.explain.QuorumStatus;
 import io.skep.manager.ClusterAccess;
@@ -64,7 +65,9 @@ public final class AvailabilityRunner implements LeaderRunner<ClusterAccess> {
     @Override
     public List<LeaderJob> jobs(ClusterAccess cluster) {
         ClusterState state = cluster.localState();
-        return state.services().size() == 0 && RouteTable.settings(state).getExternalRoutesCount() == 0
+        return state.services().size() == 0
+                        && Project.all(state).isEmpty()
+                        && RouteTable.settings(state).getExternalRoutesCount() == 0
                 ? List.of()
                 : List.of(LeaderJob.once("availability", PERIOD, _ -> run(cluster)));
     }

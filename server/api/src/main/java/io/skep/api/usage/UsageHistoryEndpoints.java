@@ -96,10 +96,12 @@ public final class UsageHistoryEndpoints {
         CallerPermissions rights = permissions.get();
         ClusterState visible = AuthorizedView.of(state, rights);
         String kind = query.kind().isEmpty() ? UsageSampler.NODE : query.kind();
-        String name = query.name();
         boolean ofNodes = kind.equals(UsageSampler.NODE);
-        List<Node> nodes = ofNodes && !name.isEmpty()
-                ? List.of(ObjectLookup.find(visible, Kind.NODE, name))
+        int slash = kind.equals(UsageSampler.PROJECT) ? query.name().lastIndexOf('/') : -1;
+        String name = query.name().substring(slash + 1);
+        String nodeName = ofNodes ? name : query.name().substring(0, Math.max(0, slash));
+        List<Node> nodes = !nodeName.isEmpty()
+                ? List.of(ObjectLookup.find(visible, Kind.NODE, nodeName))
                 : List.copyOf((ofNodes ? visible : state).nodes().values());
 
         int range = rangeSeconds(query.range());

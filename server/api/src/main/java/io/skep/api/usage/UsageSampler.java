@@ -4,6 +4,7 @@ import io.skep.common.label.StackLabels;
 import io.skep.engine.Engine;
 import io.skep.engine.container.Container;
 import io.skep.engine.container.ContainerUsage;
+import io.skep.engine.project.LocalProject;
 import io.skep.linux.DiskSpace;
 import io.skep.linux.HostUsage;
 import io.skep.wire.UsageMetric;
@@ -17,13 +18,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Records the usage of this host and of its services once in each minute. Used by one thread. */
+/** Records the usage of this host and of its services and projects once in each minute. Used by one thread. */
 public final class UsageSampler {
     /** Much shorter than a minute, so that delays skip none. */
     public static final Duration PERIOD = Duration.ofSeconds(10);
 
     static final String NODE = "node";
     static final String SERVICE = "service";
+    static final String PROJECT = "project";
 
     private static final UsageSubject HOST =
             UsageSubject.newBuilder().setKind(NODE).build();
@@ -79,8 +81,16 @@ public final class UsageSampler {
         Map<UsageSubject, Long> memory = new HashMap<>();
         Map<String, Double> cpuSeconds = new HashMap<>();
         long nanos = System.nanoTime();
+        Map<String, UsageSubject> projects = new HashMap<>();
+        for (LocalProject project : LocalProject.all(ready.containers())) {
+            UsageSubject subject = UsageSubject.newBuilder()
+                    .setKind(PROJECT)
+                    .setName(project.name())
+                    .build();
+            project.members().forEach(member -> projects.put(member.record().getId(), subject));
+        }
         for (Container container : ready.containers().listed()) {
-            UsageSubject service = serviceOf(container);
+            UsageSubject service = projects.getOrDefault(container.id(), serviceOf(container));
             ContainerUsage usage = service.getName().isEmpty() ? null : container.usage();
             double seconds = usage == null ? -1 : usage.cpuSeconds();
             if (usage == null || seconds < 0) {

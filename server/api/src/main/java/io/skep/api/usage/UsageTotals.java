@@ -34,7 +34,11 @@ final class UsageTotals {
             if (ofNode ? visible.nodes().get(node.getId()) != null : isVisible(subject, node)) {
                 UsageSubject shown = subject.toBuilder()
                         .clearService()
-                        .setName(ofNode ? DisplayFormat.name(node) : subject.getName())
+                        .setName(
+                                ofNode
+                                        ? DisplayFormat.name(node)
+                                        : (isProject(subject) ? DisplayFormat.name(node) + "/" : "")
+                                                + subject.getName())
                         .build();
                 series.getMetricsList().forEach(metric -> grid.add(shown, metric, UsageMetric.Aggregation.SUM, block));
             }
@@ -43,6 +47,11 @@ final class UsageTotals {
 
     /** The recorded stack decides, because the service may be gone, or its name may now be another stack's. */
     private boolean isVisible(UsageSubject subject, Node node) {
+        if (isProject(subject)) {
+            Node shown = visible.nodes().get(node.getId());
+            return rights.isAdministrator()
+                    || (shown != null && shown.getDescription().hasProjects());
+        }
         String stack = subject.getStack();
         Role byStack = stack.isEmpty() ? rights.roleFor(Annotations.getDefaultInstance()) : rights.roleForStack(stack);
         if (byStack != Role.NONE
@@ -54,6 +63,10 @@ final class UsageTotals {
                 && (stack.isEmpty()
                         || stack.equals(
                                 service.getSpec().getAnnotations().getLabelsOrDefault(StackLabels.NAMESPACE, "")));
+    }
+
+    private static boolean isProject(UsageSubject subject) {
+        return subject.getKind().equals(UsageSampler.PROJECT);
     }
 
     synchronized UsageBlock toBlock() {

@@ -12,16 +12,15 @@ import { proxyStatus, routesOf } from '../state/proxy.js';
 import { followedStacks } from '../state/updates.js';
 import { flag } from '../ui/command-action.js';
 import { whenLoaded } from '../ui/components.js';
-import { choices, noticeLines, skepCommand } from './forms.js';
+import { skepCommand } from './forms.js';
+import { awaitProxies, exposureChanges, invalidName, nameWarnings, newName, newNameFields, routeChanges } from './name-fields.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
-/** @typedef {import('../ui/action-dialog.js').Field} Field */
 /** @typedef {import('../ui/action-dialog.js').Values} Values */
-/** @typedef {Api.Get<'services/ID/name-change'>} Preview */
-/** @typedef {NonNullable<Api.Paths['/skep/services/{id}/name-change']['get']['parameters']['query']>} Change */
+/** @typedef {import('./name-fields.js').Preview} Preview */
+/** @typedef {import('./name-fields.js').Change} Change */
 
 const PREVIEW_MAX_AGE_MILLIS = 4000;
-const CLIENTS = { lan: 'Only the LAN', public: 'The LAN and the internet' };
 
 /**
  * @param {Api.Service} service
@@ -39,13 +38,11 @@ const sourceNote = (stack) => h('p', { class: 'quiet' }, followedStacks().data?.
  * @param {Api.Service} service
  * @param {Preview} preview
  */
-const describe = (service, { ExposureChanges, Widenings, Warnings, ClosePorts, ReplacesTasks }) => [
-  ExposureChanges.length === 0 && h('p', {}, 'Access stays as it is.'),
-  ExposureChanges.map(({ Address, Before, After }) => h('p', {}, `${Address}: ${Before || 'closed'} → `, h('b', {}, After || 'closed'))),
-  ClosePorts.length > 0 && h('p', {}, 'A published port is closed, because it would bypass the login.'),
-  ReplacesTasks && h('p', {}, `Restarts ${service.Spec.Name}.`),
-  noticeLines('critical', Widenings),
-  noticeLines('warning', Warnings),
+const describe = (service, preview) => [
+  exposureChanges(preview),
+  preview.ClosePorts.length > 0 && h('p', {}, 'A published port is closed, because it would bypass the login.'),
+  preview.ReplacesTasks && h('p', {}, `Restarts ${service.Spec.Name}.`),
+  nameWarnings(preview),
   stackOf(service) && sourceNote(stackOf(service)),
 ];
 
@@ -90,37 +87,12 @@ function nameChange(serviceOf, changeOf) {
       const commands = [commandFor(serviceOf(values), current)];
       await runCommands(commands, (await previewCommands(commands)).Fingerprint, report);
       if (denialReason(ADMIN_ONLY) === '') {
-        const { Pending, Certificates } = await get('skep/pending/proxy');
-        Pending.forEach(({ Node, Reason }) => report(`Not in effect on ${Node} yet: ${Reason}`));
-        Certificates.forEach(({ Name, Reason }) => report(`No certificate for ${Name} yet: ${Reason}`));
+        await awaitProxies(report);
       }
       return 'Done.';
     },
   };
 }
-
-/**
- * @param {Api.ProxyRoute | undefined} route supplies the initial values
- * @returns {Field[]}
- */
-function loginFields(route) {
-  const required = route?.Options.includes('login');
-  const entry = proxyStatus().data?.Exposure?.find(({ Address }) => Address === route?.URL);
-  const when = (/** @type {Values} */ { login }) => login !== '';
-  return [
-    { name: 'login', label: 'Require a login', kind: 'checkbox', value: required ? 'true' : '' },
-    { name: 'users', label: 'Users', value: entry?.Users.join(',') ?? '', help: 'Separated by commas. Empty admits all users.', when },
-    { name: 'exempt', label: 'Skip the login on the LAN', kind: 'checkbox', value: required && entry?.LAN === 'anyone' ? 'true' : '', when },
-  ];
-}
-
-/** @param {Values} values */
-const settings = ({ port, access, login, users, exempt }) =>
-  ({ port, access, login: login ? users || 'all' : 'none', exempt: login && exempt ? 'lan' : 'none' });
-
-/** @param {string} value */
-const portField = (value) =>
-  ({ name: 'port', label: 'HTTP port in the container', value, attributes: { inputmode: 'numeric', placeholder: 'its current or published port' } });
 
 /**
  * Returns nothing while the proxy is off.
@@ -141,16 +113,10 @@ export function addName(app) {
     permission: app ? `service update ${likely.ID}` : ADMIN_ONLY,
     fields: [
       { ...choice, when: () => !app || services.length > 1 },
-      { name: 'name', label: 'Name', value: '' },
-      portField(''),
-      { name: 'access', label: 'Reachable from', value: '', options: choices({ '': 'The default for this name', ...CLIENTS }) },
-      ...loginFields(app && routesOf(likely).find(({ Path }) => !Path)),
+      ...newNameFields(app && routesOf(likely).find(({ Path }) => !Path)),
     ],
-    validate: ({ name }) => !/\.[^.]/.test(name) && `Enter a DNS name, such as photos.${proxy.LANDomain || 'example.org'}.`,
-    ...nameChange(({ id }) => services.find((each) => each.ID === id) ?? likely, (values) => {
-      const [host, ...path] = values.name.replace(/^https?:\/\//, '').split('/');
-      return { host, path: ['', ...path].join('/'), ...settings(values) };
-    }),
+    validate: invalidName,
+    ...nameChange(({ id }) => services.find((each) => each.ID === id) ?? likely, newName),
   };
 }
 
@@ -160,18 +126,5 @@ export function addName(app) {
  */
 export function nameActions(route) {
   const service = cluster.services.get(route.ServiceID);
-  if (!service) {
-    return [];
-  }
-  const name = { host: route.Host, path: route.Path };
-  const common = { permission: `service update ${service.ID}` };
-  const fields = [{ name: 'access', label: 'Reachable from', value: route.Access, options: choices(CLIENTS) }, ...loginFields(route), portField('')];
-  /** @type {Values} */
-  const initial = settings(Object.fromEntries(fields.map((field) => [field.name, field.value])));
-  /** @param {Values} values */
-  const edited = (values) => Object.fromEntries(Object.entries(settings(values)).filter(([key, value]) => value !== initial[key]));
-  return [
-    { ...common, label: 'Change access', subject: `to ${route.Host}${route.Path}`, fields, ...nameChange(() => service, (values) => ({ ...name, ...edited(values) })) },
-    { ...common, label: 'Remove name', subject: route.Host + route.Path, destructive: true, ...nameChange(() => service, () => ({ ...name, remove: true })) },
-  ];
+  return service ? routeChanges(route, `service update ${service.ID}`, (changeOf) => nameChange(() => service, changeOf)) : [];
 }

@@ -6,6 +6,7 @@ import { capitalize, errorMessage, shellQuote } from '../lib/format.js';
 import { ADMIN_ONLY } from '../state/permissions.js';
 import { showToast } from '../ui/toasts.js';
 import { nameActions } from './name-actions.js';
+import { projectNameActions } from './project-actions.js';
 
 /** @typedef {import('../ui/action-dialog.js').Action} Action */
 
@@ -26,7 +27,7 @@ const retryCertificate = ({ Host, CertificateRetryable }) => CertificateRetryabl
 };
 
 /** @param {Api.ProxyRoute} route */
-export const routeActions = (route) => [retryCertificate(route), ...nameActions(route)];
+export const routeActions = (route) => [retryCertificate(route), ...nameActions(route), ...projectNameActions(route)];
 
 export async function downloadRoot() {
   try {

@@ -62,7 +62,7 @@ export function streamLogs(kind, id, options, signal, onLine) {
 /**
  * Searches the logs that the nodes keep, which include those of removed tasks.
  * @param {string} name a stack, service or task
- * @param {{tail: number, follow?: boolean, since?: string, grep?: string}} options
+ * @param {{tail: number, follow?: boolean, since?: string, grep?: string, node?: string}} options
  * @param {AbortSignal} signal
  * @param {(line: LogLine) => void} onLine
  */

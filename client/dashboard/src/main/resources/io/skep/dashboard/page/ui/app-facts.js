@@ -33,6 +33,12 @@ const BACKUP_PROBLEMS = {
 };
 
 /**
+ * @param {NonNullable<AppSummary['Health']>} health
+ * @returns {Status}
+ */
+export const healthStatus = ({ State, Code = 'unknown' }) => (State === 'planned' && PLANNED[Code]) || availabilityStatus(State);
+
+/**
  * Without the manager's verdict, this is only the state of the tasks.
  * @param {App} app
  * @returns {Status}
@@ -42,20 +48,21 @@ export function appStatus({ services, summary }) {
     return { label: 'not deployed', tone: 'neutral' };
   }
   if (summary?.Health) {
-    const { State, Code = 'unknown' } = summary.Health;
-    return (State === 'planned' && PLANNED[Code]) || availabilityStatus(State);
+    return healthStatus(summary.Health);
   }
   const { data, error } = appSummaries();
   return data || error ? stackStatus(services) : { label: 'checking', tone: 'neutral' };
 }
 
+/** @param {string[]} urls */
+export const nameLinks = (urls) =>
+  urls.map((href) => h('a', { class: 'port name', href, target: '_blank', rel: 'noreferrer' }, href.replace('https://', ''), icon('external')));
+
 /**
  * Links to an app's HTTPS names or, if it has none, to its published ports.
  * @param {App} app
  */
-export const appLinks = ({ services, summary }) => (summary?.Links.length
-  ? summary.Links.map((href) => h('a', { class: 'port name', href, target: '_blank', rel: 'noreferrer' }, href.replace('https://', ''), icon('external')))
-  : services.flatMap(portLinks));
+export const appLinks = ({ services, summary }) => (summary?.Links.length ? nameLinks(summary.Links) : services.flatMap(portLinks));
 
 /** @param {App} app */
 export const appAudience = ({ summary }) => summary && (summary.Audience || quiet('not published'));

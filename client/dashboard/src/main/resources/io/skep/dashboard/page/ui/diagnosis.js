@@ -61,7 +61,7 @@ function lastLogLines(ownerId, failed) {
 
 /** @param {string} id a service or task that has failed */
 function firstFailure(id) {
-  const [first, last] = poll(`skep/failures/${encodeURIComponent(id)}`, {}, 30_000).data?.Failures ?? [];
+  const [first, last] = poll(`skep/failures/${encodeURIComponent(id.replace('/', ':'))}`, {}, 30_000).data?.Failures ?? [];
   return last && card({ title: `First failure of ${first.Name}`, aside: link([`${first.Reason}, `, relativeTime(Date.parse(first.Time))], 'logs', first.TaskID) },
     first.Lines.length === 0
       ? empty('The task wrote no logs.')
@@ -69,7 +69,7 @@ function firstFailure(id) {
 }
 
 /**
- * @param {'service' | 'task' | 'node'} type
+ * @param {'service' | 'task' | 'node' | 'project'} type
  * @param {string} id
  * @param {Task[]} [tasks] the newest failed one of these contributes its logs
  */

@@ -41,8 +41,10 @@ class LogViewer {
    * @param {HTMLElement} container
    * @param {'service' | 'task' | 'name'} kind
    * @param {string} id
+   * @param {string} [node]
    */
-  constructor(container, kind, id) {
+  constructor(container, kind, id, node) {
+    this.node = node;
     this.kind = kind;
     this.id = id;
     const onchange = (/** @type {Event} */ event) => {
@@ -76,7 +78,7 @@ class LogViewer {
     const add = (/** @type {LogLine} */ line) => signal.aborted || this.add(line);
     const live = { tail: TAIL, follow: true };
     const lines = this.since || this.kind === 'name'
-      ? searchLogs(this.id, this.since ? { tail: LINES_MAX, since: this.since, grep: this.term } : live, signal, add)
+      ? searchLogs(this.id, { node: this.node, ...this.since ? { tail: LINES_MAX, since: this.since, grep: this.term } : live }, signal, add)
       : streamLogs(this.kind, this.id, live, signal, add);
     lines.then(() => 'End of logs.', errorMessage).then((text) => {
       this.searching &&= signal.aborted;
@@ -163,12 +165,13 @@ class LogViewer {
 /**
  * @param {'service' | 'task' | 'name'} kind
  * @param {string} id
+ * @param {string} [node] the only one to ask for a name
  */
-export const logViewer = (kind, id) => h('div', {
+export const logViewer = (kind, id, node) => h('div', {
   key: 'logs',
   class: 'card fill',
   mount: (/** @type {HTMLElement} */ element) => {
-    const viewer = new LogViewer(element, kind, id);
+    const viewer = new LogViewer(element, kind, id, node);
     return () => viewer.close();
   },
 });

@@ -2,6 +2,7 @@
 
 import { h } from '../lib/dom.js';
 import { capitalize, formatNumber } from '../lib/format.js';
+import { projectTarget } from '../state/projects.js';
 import { actionButtons } from './action-dialog.js';
 import { link } from './components.js';
 import { icon } from './icons.js';
@@ -23,6 +24,12 @@ const lastDay = ({ Host, Path }, metric) => (recordedUsage({ kind: 'route', rang
   .flatMap((series) => series.Metrics[metric] ?? [])
   .map((value) => value ?? 0)
   .reduce((sum, value) => sum + value, 0);
+
+/** @param {Api.ProxyRoute} route */
+function serviceLink(route) {
+  const target = projectTarget(route);
+  return target ? link(route.Service, 'project', `${target.node}/${target.project}`) : link(route.Service, 'service', route.ServiceID);
+}
 
 /** @param {Api.ProxyRoute} route */
 const clients = ({ Access, Options }) => [Access === 'lan' ? 'LAN only' : 'public', Options.includes('login') && h('small', {}, 'with a login')];
@@ -48,7 +55,7 @@ export const routeTable = (routes, actionsOf, { showService = false, whenEmpty =
     },
     showService && {
       title: 'Service',
-      cell: (route) => (route.ServiceID ? link(route.Service, 'service', route.ServiceID) : route.Dashboard ? 'dashboard' : route.Target),
+      cell: (route) => (route.ServiceID ? serviceLink(route) : route.Dashboard ? 'dashboard' : route.Target),
       sortKey: (route) => route.Service,
     },
     { title: 'Clients', style: 'nowrap', cell: clients, sortKey: (route) => route.Access },

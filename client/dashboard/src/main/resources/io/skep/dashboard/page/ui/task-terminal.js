@@ -8,7 +8,7 @@ import { notice } from './components.js';
 /** The task whose terminal is on screen. It stays there when the task ends, so that its output can be read. */
 let openTerminalTaskId = '';
 
-/** @param {import('../state/cluster.js').Task} task */
+/** @param {{id: string, state?: string, containerId: string}} task or a project's container */
 export function taskTerminal(task) {
   if (openTerminalTaskId !== task.id) {
     const denial = task.state === 'running' ? denialReason(`container exec ${task.containerId}`) : 'A shell needs a running task.';

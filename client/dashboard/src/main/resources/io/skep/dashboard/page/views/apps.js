@@ -7,10 +7,12 @@ import { allApps, appSummaries, uncheckedServices } from '../state/apps.js';
 import { cluster } from '../state/cluster.js';
 import { urgency } from '../state/model.js';
 import { currentUser } from '../state/permissions.js';
+import { projectId, projects, servicesOf } from '../state/projects.js';
 import { guardedButton, reasonList } from '../ui/action-dialog.js';
 import { appAudience, appBackup, appLinks, appStatus, appSurvival, appVersions } from '../ui/app-facts.js';
 import { attention, statusLinks } from '../ui/attention.js';
 import { badge, card, link, pageHeader, search, whenLoaded } from '../ui/components.js';
+import { projectAudience, projectLinks, projectStatus } from '../ui/project-facts.js';
 import { table } from '../ui/table.js';
 
 /** More would push the apps off a phone's screen. */
@@ -52,11 +54,27 @@ function appTable(apps, whenEmpty) {
   });
 }
 
+/** @param {import('../state/projects.js').Project[]} rows */
+const projectTable = (rows) => table({
+  label: 'Projects',
+  rows,
+  key: projectId,
+  whenEmpty: '',
+  columns: [
+    { title: 'Project', cell: (project) => link(project.Reference, 'project', projectId(project)), sortKey: (project) => project.Name },
+    { title: 'Status', cell: (project) => badge(projectStatus(project)), sortKey: (project) => urgency(projectStatus(project)) },
+    { title: 'Link', cell: projectLinks },
+    { title: 'Reachable by', cell: projectAudience, sortKey: (project) => project.Audience },
+    { title: 'Node', cell: (project) => link(project.Node, 'node', project.NodeID), sortKey: (project) => project.Node },
+  ],
+});
+
 export default function appsPage() {
   const { field, matches, active } = search('Search apps');
   const { button, reason } = deployButton();
   const { error } = appSummaries();
   const apps = allApps().filter(({ name, services, summary }) => matches(name, ...services.map(({ Spec }) => Spec.Name), ...summary?.Links ?? []));
+  const found = (projects().data ?? []).filter((project) => matches(project.Reference, ...servicesOf(project), ...project.Links));
   return [
     pageHeader({
       title: 'Apps',
@@ -65,6 +83,8 @@ export default function appsPage() {
     }),
     attention(FINDINGS_SHOWN),
     Boolean(error) && !cluster.error && !isUnsupported(error) && whenLoaded({ error }, () => null),
-    cluster.loaded && card('', appTable(apps, active ? 'No app matches your search.' : 'No apps yet. To deploy one, all you need is its Compose file.')),
+    cluster.loaded && found.length > 0 && card('Projects', projectTable(found)),
+    cluster.loaded && (apps.length > 0 || found.length === 0) &&
+      card(found.length > 0 ? 'Stacks' : '', appTable(apps, active ? 'No app matches your search.' : 'No apps yet. To deploy one, all you need is its Compose file.')),
   ];
 }

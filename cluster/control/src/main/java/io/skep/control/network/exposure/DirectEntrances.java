@@ -7,10 +7,12 @@ import io.skep.control.network.exposure.Audience.Zone;
 import io.skep.control.network.exposure.Entrance.Owner;
 import io.skep.control.network.exposure.Entrance.Target;
 import io.skep.control.network.exposure.Entrance.Via;
+import io.skep.control.network.proxy.ProjectService;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.HostOptions.BoundPort;
 import io.skep.wire.PortConfig;
+import io.skep.wire.ProjectContainer;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -49,6 +51,32 @@ final class DirectEntrances {
             entrances.add(
                     entrance(owner, Via.NETWORK, "network " + network, Zone.ROUTED, PortConfig.getDefaultInstance()));
         }
+        return entrances;
+    }
+
+    static List<Entrance> of(ProjectService service) {
+        Owner owner = Owner.of(service);
+        List<Entrance> entrances = new ArrayList<>();
+        for (ProjectContainer.Port port : service.ports()) {
+            PortConfig config = ProjectService.portConfig(port);
+            entrances.add(
+                    port.getAddress().isEmpty()
+                            ? of(owner, config)
+                            : of(
+                                    owner,
+                                    BoundPort.newBuilder()
+                                            .setAddress(port.getAddress())
+                                            .setPublishedPort(port.getPublished())
+                                            .setTargetPort(port.getTarget())
+                                            .setUdp(config.getProtocol() == PortConfig.Protocol.UDP)
+                                            .build()));
+        }
+        service.containers().stream()
+                .map(ProjectContainer::getLanNetwork)
+                .filter(network -> !network.isEmpty())
+                .distinct()
+                .forEach(network -> entrances.add(entrance(
+                        owner, Via.NETWORK, "network " + network, Zone.ROUTED, PortConfig.getDefaultInstance())));
         return entrances;
     }
 

@@ -1,5 +1,6 @@
 package io.skep.control.network.exposure;
 
+import io.skep.control.network.proxy.ProjectService;
 import io.skep.wire.ProxyRoute;
 
 /**
@@ -24,14 +25,21 @@ public record Entrance(Owner owner, Via via, String address, Audience audience, 
 
     public enum OwnerType {
         SERVICE,
+        PROJECT,
         DEVICE,
         DASHBOARD
     }
 
-    /** A service by its name, or a device by its name or address. */
+    /**
+     * A service by its name, a project's service as {@code NODE/PROJECT/SERVICE}, or a device by its name or address.
+     */
     public record Owner(OwnerType type, String name) {
         public static Owner service(String name) {
             return new Owner(OwnerType.SERVICE, name);
+        }
+
+        public static Owner of(ProjectService service) {
+            return new Owner(OwnerType.PROJECT, service.qualifiedName());
         }
     }
 

@@ -4,9 +4,12 @@ import io.skep.control.network.exposure.Entrance.Owner;
 import io.skep.control.network.exposure.Entrance.OwnerType;
 import io.skep.control.network.exposure.Entrance.Target;
 import io.skep.control.network.exposure.Entrance.Via;
+import io.skep.control.network.proxy.ProjectService;
 import io.skep.control.network.proxy.RouteTable;
+import io.skep.control.project.Project;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProxyOptions;
 import io.skep.wire.ProxyRoute;
@@ -38,13 +41,17 @@ public final class Exposure {
     private final Map<ProxyRoute, Entrance> byRoute = new HashMap<>();
 
     public static Exposure of(ClusterState state) {
-        return new Exposure(state, RouteTable.settings(state), state.services().values());
+        return new Exposure(
+                state,
+                RouteTable.settings(state),
+                state.services().values(),
+                state.nodes().values());
     }
 
-    /** Computes the exposure that a cluster would have with these settings and services. */
-    Exposure(ClusterState state, ProxySettings settings, Collection<Service> services) {
+    /** Computes the exposure that a cluster would have with these settings and services, and these nodes' projects. */
+    Exposure(ClusterState state, ProxySettings settings, Collection<Service> services, Collection<Node> nodes) {
         this.settings = settings;
-        this.table = RouteTable.of(state, settings, services);
+        this.table = RouteTable.of(state, settings, services, nodes);
         Map<String, ServiceSpec> specs = new HashMap<>();
         services.forEach(service -> specs.put(DisplayFormat.serviceName(service), service.getSpec()));
         for (ProxyRoute route : table.routes()) {
@@ -66,6 +73,10 @@ public final class Exposure {
         services.stream()
                 .filter(service -> !service.getDown())
                 .forEach(service -> DirectEntrances.of(state, service).forEach(this::add));
+        nodes.stream()
+                .flatMap(node -> Project.of(node).stream())
+                .flatMap(project -> ProjectService.of(project).stream())
+                .forEach(service -> DirectEntrances.of(service).forEach(this::add));
     }
 
     private void add(Entrance entrance) {
@@ -91,6 +102,9 @@ public final class Exposure {
     private static Owner owner(ProxyRoute route) {
         if (route.getDashboard()) {
             return new Owner(OwnerType.DASHBOARD, "dashboard");
+        }
+        if (route.hasProject()) {
+            return new Owner(OwnerType.PROJECT, route.getServiceName());
         }
         return route.getAddressesCount() == 0
                 ? Owner.service(route.getServiceName())

@@ -10,6 +10,7 @@ import io.skep.control.network.proxy.ProxyResolver;
 import io.skep.control.network.proxy.RouteTable;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
+import io.skep.wire.Node;
 import io.skep.wire.ProxySettings;
 import io.skep.wire.Service;
 import io.skep.wire.ServiceSpec;
@@ -46,8 +47,7 @@ public final class ExposureDiff {
                 .flatMap(state -> state.services().values().stream())
                 .map(DisplayFormat::serviceName)
                 .collect(Collectors.toSet());
-        return new ExposureDiff(
-                after, RouteTable.settings(before), names, before.services()::byName, after.services()::byName);
+        return new ExposureDiff(after, before, names, before.services()::byName, after.services()::byName);
     }
 
     /** Compares two versions of some services. The state supplies the networks, the settings and the other routes. */
@@ -56,7 +56,7 @@ public final class ExposureDiff {
             Collection<String> names,
             Function<String, @Nullable Service> before,
             Function<String, @Nullable Service> after) {
-        return new ExposureDiff(state, RouteTable.settings(state), names, before, after);
+        return new ExposureDiff(state, state, names, before, after);
     }
 
     /** Returns false if no change between such specs can widen access. */
@@ -67,11 +67,11 @@ public final class ExposureDiff {
 
     private ExposureDiff(
             ClusterState state,
-            ProxySettings oldSettings,
+            ClusterState oldState,
             Collection<String> names,
             Function<String, @Nullable Service> oldVersions,
             Function<String, @Nullable Service> newVersions) {
-        this.oldSettings = oldSettings;
+        this.oldSettings = RouteTable.settings(oldState);
         this.newSettings = RouteTable.settings(state);
         List<Service> old = new ArrayList<>();
         List<Service> next = new ArrayList<>();
@@ -88,7 +88,11 @@ public final class ExposureDiff {
                 Stream.ofNullable(now).forEach(service -> next.add(comparable(state, service, wakes)));
             }
         }
+        // Only nodes with names matter, and a deployment must not take longer with each project.
+        List<Node> oldNodes = withNames(oldState, state);
+        List<Node> newNodes = withNames(state, oldState);
         if (!oldSettings.equals(newSettings)
+                || !oldNodes.equals(newNodes)
                 || Stream.concat(old.stream(), next.stream())
                         .anyMatch(service -> service.getSpec().hasProxy())) {
             for (Service other : state.services().values()) {
@@ -101,11 +105,21 @@ public final class ExposureDiff {
         before = new Exposure(
                 state,
                 oldSettings.toBuilder().setEnabled(wasStarted(oldSettings)).build(),
-                old);
+                old,
+                oldNodes);
         after = new Exposure(
                 state,
                 newSettings.toBuilder().setEnabled(wasStarted(newSettings)).build(),
-                next);
+                next,
+                newNodes);
+    }
+
+    private static List<Node> withNames(ClusterState state, ClusterState other) {
+        return state.nodes().values().stream()
+                .filter(node -> Stream.concat(
+                                Stream.of(node), Stream.ofNullable(other.nodes().get(node.getId())))
+                        .anyMatch(each -> each.getProjectNames().getClaimsCount() > 0))
+                .toList();
     }
 
     private static boolean wasStarted(ProxySettings settings) {
@@ -127,24 +141,26 @@ public final class ExposureDiff {
 
     /** Returns the entrances of the changed services that differ. */
     public List<ExposureChange> changes() {
-        List<ExposureChange> changes = new ArrayList<>();
-        for (String name : changed) {
-            Map<String, String> old = audiences(before, name);
-            Map<String, String> next = audiences(after, name);
-            Stream.concat(old.keySet().stream(), next.keySet().stream())
-                    .distinct()
-                    .sorted()
-                    .map(address -> new ExposureChange(
-                            name, address, old.getOrDefault(address, ""), next.getOrDefault(address, "")))
-                    .filter(change -> !change.before().equals(change.after()))
-                    .forEach(changes::add);
-        }
-        return changes;
+        return changed.stream()
+                .flatMap(name -> changesOf(Owner.service(name)).stream())
+                .toList();
     }
 
-    private static Map<String, String> audiences(Exposure exposure, String service) {
+    public List<ExposureChange> changesOf(Owner owner) {
+        Map<String, String> old = audiences(before, owner);
+        Map<String, String> next = audiences(after, owner);
+        return Stream.concat(old.keySet().stream(), next.keySet().stream())
+                .distinct()
+                .sorted()
+                .map(address -> new ExposureChange(
+                        owner.name(), address, old.getOrDefault(address, ""), next.getOrDefault(address, "")))
+                .filter(change -> !change.before().equals(change.after()))
+                .toList();
+    }
+
+    private static Map<String, String> audiences(Exposure exposure, Owner owner) {
         Map<String, String> audiences = new TreeMap<>();
-        exposure.entrancesOf(Owner.service(service))
+        exposure.entrancesOf(owner)
                 .forEach(entrance ->
                         audiences.put(entrance.address(), entrance.audience().text()));
         return audiences;

@@ -18,7 +18,7 @@ public final class ExposureWarnings {
         if (!service.getSpec().hasProxy()) {
             return List.of();
         }
-        Exposure exposure = new Exposure(state, RouteTable.settings(state), List.of(service));
+        Exposure exposure = new Exposure(state, RouteTable.settings(state), List.of(service), List.of());
         List<String> warnings = new ArrayList<>();
         for (Entrance guarded : exposure.entrancesOf(Owner.service(DisplayFormat.serviceName(service)))) {
             if (guarded.isRoute() && !ineffective.isEmpty()) {

@@ -171,6 +171,10 @@ final class ExternalRoutes {
                 owner = "service " + DisplayFormat.serviceName(service);
             }
         }
+        ProxyRoute holder = RouteTable.of(state).holder(host, rule.getPath());
+        if (holder != null && holder.hasProject()) {
+            owner = RouteTable.owner(holder);
+        }
         if (owner != null) {
             throw new CommandException(
                     CommandException.Code.ALREADY_EXISTS,

@@ -6,7 +6,6 @@ import io.skep.common.network.UserNames;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.KnownUsers;
-import io.skep.control.model.Lookups;
 import io.skep.store.ClusterState;
 import io.skep.wire.PortConfig;
 import io.skep.wire.ProxyRule;
@@ -94,7 +93,7 @@ final class LoginLabels {
     }
 
     /** Rejects a service whose clients could reach a port with a login without the proxy. */
-    static void checkNoBypass(ClusterState state, ServiceSpec spec, ProxySpec proxy, int mainPort) {
+    static void checkNoBypass(ServiceSpec spec, ProxySpec proxy, int mainPort, List<String> lanNetworks) {
         List<Integer> ports = ProxyRules.of(proxy).stream()
                 .filter(rule -> rule.getOptions().hasLogin())
                 .map(rule -> rule.getPort() == 0 ? mainPort : rule.getPort())
@@ -109,9 +108,10 @@ final class LoginLabels {
                         "remove that port, and name it in the label " + SkepLabel.PROXY_PORT.key());
             }
         }
-        List<String> networks = Lookups.lanNetworks(state, spec);
-        if (!networks.isEmpty()) {
-            throw bypass("the network " + networks.getFirst(), "use an overlay network, or the app's own login");
+        if (!lanNetworks.isEmpty()) {
+            throw bypass(
+                    "the network " + lanNetworks.getFirst(),
+                    "use an overlay or bridge network, or the app's own login");
         }
     }
 

@@ -105,7 +105,7 @@ public final class ProxyResolver {
         }
         checkReachable(spec);
         int port = ProxyLabels.port(spec);
-        LoginLabels.checkNoBypass(state, spec, proxy, port);
+        LoginLabels.checkNoBypass(spec, proxy, port, Lookups.lanNetworks(state, spec));
         PassedIdentity.check(proxy, port);
         ServiceSpec.Builder routed = withoutRoutes(spec).toBuilder();
         if (isOnHost(state, spec)) {

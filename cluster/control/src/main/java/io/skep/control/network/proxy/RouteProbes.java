@@ -59,12 +59,15 @@ public final class RouteProbes {
 
     /** Returns the probes of a service, by the name of their route. */
     public static Map<String, RouteProbe> of(ClusterState state, Service service) {
-        ServiceSpec spec = service.getSpec();
+        return isSuspended(state, service) || !RouteTable.settings(state).getEnabled()
+                ? Map.of()
+                : of(service.getSpec());
+    }
+
+    static Map<String, RouteProbe> of(ServiceSpec spec) {
         ProbeLabel label = ProbeLabel.of(spec);
         Map<String, RouteProbe> probes = new TreeMap<>();
-        if (label.off()
-                || isSuspended(state, service)
-                || !RouteTable.settings(state).getEnabled()) {
+        if (label.off()) {
             return probes;
         }
         for (ProxyRule rule : ProxyRules.of(spec)) {

@@ -1,15 +1,18 @@
 package io.skep.control.network.proxy;
 
+import io.skep.common.container.ProjectMember;
 import io.skep.common.network.ProxySyntax;
 import io.skep.control.model.CommandException;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.ProtoTimes;
 import io.skep.store.ClusterState;
-import io.skep.store.Event;
-import io.skep.store.Kind;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Cluster;
 import io.skep.wire.ExternalRoute;
+import io.skep.wire.Node;
 import io.skep.wire.PrivateCa;
+import io.skep.wire.ProjectBackend;
+import io.skep.wire.ProjectNames;
 import io.skep.wire.ProxyRoute;
 import io.skep.wire.ProxyRule;
 import io.skep.wire.ProxySettings;
@@ -31,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * label.
  *
  * <p>Commands reject conflicts, but an automatic rollback can return to a name that was taken in the meantime. Such a
- * service yields, and otherwise the older one wins.
+ * service yields, and otherwise the older one wins. Projects come last, because no command checks their labels.
  */
 public final class RouteTable {
     public static final int HTTP_PORT = 80;
@@ -57,11 +60,13 @@ public final class RouteTable {
     }
 
     public static RouteTable of(ClusterState state) {
-        return of(state, settings(state), state.services().values());
+        return of(
+                state, settings(state), state.services().values(), state.nodes().values());
     }
 
-    /** Returns the routes that a cluster would have with these settings and services. */
-    public static RouteTable of(ClusterState state, ProxySettings settings, Collection<Service> services) {
+    /** Returns the routes that a cluster would have with these settings and services, and these nodes' projects. */
+    public static RouteTable of(
+            ClusterState state, ProxySettings settings, Collection<Service> services, Collection<Node> nodes) {
         Cluster cluster = state.cluster();
         RouteTable table = new RouteTable(
                 settings,
@@ -83,19 +88,36 @@ public final class RouteTable {
                 .filter(service -> service.getSpec().hasProxy())
                 .sorted(PRECEDENCE)
                 .forEach(table::addRoutesOf);
+        nodes.stream()
+                .filter(node -> !node.getStatus().getAddr().isEmpty())
+                .flatMap(node -> node.getProjectNames().getClaimsList().stream().map(claim -> Map.entry(node, claim)))
+                .sorted(Comparator.comparingLong(each -> each.getValue().getVersion()))
+                .forEach(each -> table.add(each.getValue().getRule(), routeOf(each.getKey(), each.getValue())));
         return table;
+    }
+
+    /** Returns a route with only the backend of a project's claim. */
+    static ProxyRoute.Builder routeOf(Node node, ProjectNames.Claim claim) {
+        ProxyRoute.Builder route = ProxyRoute.newBuilder()
+                .setServiceId(ProjectMember.serviceId(node.getId(), claim.getProject(), claim.getService()))
+                .setServiceName(DisplayFormat.name(node) + "/" + claim.getProject() + "/" + claim.getService())
+                .setDirect(claim.getTunnelPort() == 0)
+                .setProject(ProjectBackend.newBuilder()
+                        .setNodeId(node.getId())
+                        .setNodeAddress(node.getStatus().getAddr())
+                        .setProject(claim.getProject())
+                        .setService(claim.getService())
+                        .setTunnelPort(claim.getTunnelPort())
+                        .setContainerId(claim.getContainerId()));
+        if (route.getDirect() && !claim.getContainerId().isEmpty()) {
+            route.addAddresses(node.getStatus().getAddr());
+        }
+        return claim.hasProbe() && !Nodes.isDown(node) ? route.setProbe(claim.getProbe()) : route;
     }
 
     public static ProxySettings settings(ClusterState state) {
         Cluster cluster = state.cluster();
         return cluster == null ? ProxySettings.getDefaultInstance() : cluster.getProxy();
-    }
-
-    /** Returns whether an event may change the routes. */
-    public static boolean isAffectedBy(Event<?> event) {
-        return event.as(Kind.CLUSTER) != null
-                || (event.before() instanceof Service before && before.getSpec().hasProxy())
-                || (event.after() instanceof Service after && after.getSpec().hasProxy());
     }
 
     /** Only an automatic rollback leaves no previous spec. */
@@ -136,7 +158,7 @@ public final class RouteTable {
     }
 
     private void add(ProxyRoute route) {
-        ProxyRoute winner = holder(route.getHost(), route.getPath());
+        ProxyRoute winner = holder(route);
         if (winner != null) {
             conflicts.add(new Conflict(route, winner));
             return;
@@ -147,13 +169,30 @@ public final class RouteTable {
         routes.sort(Comparator.comparing(ProxyRoute::getPath).reversed());
     }
 
-    /** Returns the route that occupies a name and path. The dashboard shares its origin with no service. */
+    /**
+     * Returns the route that occupies a route's name and path. The dashboard and each project share their origins with
+     * nobody.
+     */
     @Nullable
-    ProxyRoute holder(String host, String path) {
-        return routesOf(host).stream()
-                .filter(route -> route.getDashboard() || route.getPath().equals(path))
+    ProxyRoute holder(ProxyRoute wanted) {
+        return routesOf(wanted.getHost()).stream()
+                .filter(route -> route.getDashboard()
+                        || route.getPath().equals(wanted.getPath())
+                        || !projectOf(route).equals(projectOf(wanted)))
                 .findFirst()
                 .orElse(null);
+    }
+
+    @Nullable
+    ProxyRoute holder(String host, String path) {
+        return holder(ProxyRoute.newBuilder().setHost(host).setPath(path).build());
+    }
+
+    /** Returns the {@link Project#id} of a route's project, or the empty string. */
+    public static String projectOf(ProxyRoute route) {
+        return route.hasProject()
+                ? route.getProject().getNodeId() + "/" + route.getProject().getProject()
+                : "";
     }
 
     /** Returns the routes by name, and within a name in the order in which they must be matched. */
@@ -221,6 +260,9 @@ public final class RouteTable {
         if (route.getDashboard()) {
             return "the dashboard";
         }
+        if (route.hasProject()) {
+            return "a project, " + route.getServiceName();
+        }
         return route.getServiceId().isEmpty() ? "an external route" : "service " + route.getServiceName();
     }
 
@@ -228,7 +270,7 @@ public final class RouteTable {
         return new CommandException(
                 CommandException.Code.ALREADY_EXISTS,
                 url(holder) + " is already in use by " + owner(holder) + "; choose another name"
-                        + (holder.getDashboard() ? "" : " or path"));
+                        + (holder.getDashboard() || holder.hasProject() ? "" : " or path"));
     }
 
     public String url(ProxyRoute route) {

@@ -14,6 +14,7 @@ import io.skep.control.model.TaskPorts;
 import io.skep.control.model.TaskStates;
 import io.skep.control.model.TaskWaits;
 import io.skep.control.network.proxy.RouteProbes;
+import io.skep.control.project.Project;
 import io.skep.control.service.orchestrator.SlotKey;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class AppObservations {
     public static final String STACK = "stack";
     public static final String SERVICE = "service";
+    public static final String PROJECT = "project";
     public static final String DEVICE = "device";
 
     private static final int CAUSE_LENGTH_MAX = 200;
@@ -52,7 +54,7 @@ public final class AppObservations {
     /** A planned stop of one service does not hide the outage of another. */
     private static final List<State> WORST_LAST = List.of(State.UP, State.DEGRADED, State.PLANNED, State.DOWN);
 
-    private static final AvailabilitySpan UP =
+    static final AvailabilitySpan UP =
             AvailabilitySpan.newBuilder().setState(State.UP).build();
 
     private final ClusterState state;
@@ -68,6 +70,11 @@ public final class AppObservations {
         AppObservations observations = new AppObservations(state, now);
         Map<AvailabilitySubject, AvailabilitySpan> apps = new LinkedHashMap<>();
         services(state).forEach((app, services) -> apps.put(app, observations.ofApp(services)));
+        for (Project project : Project.all(state)) {
+            apps.put(
+                    subject(PROJECT, project.qualifiedName()),
+                    ProjectHealth.of(state, project, now).observe(state));
+        }
         for (DeviceHealth device : DeviceHealth.all(state)) {
             Finding fault = device.fault();
             apps.put(
@@ -259,7 +266,7 @@ public final class AppObservations {
         return span(State.PLANNED, FindingCode.DEPLOYMENT_IN_PROGRESS, "it is stopped for a deployment");
     }
 
-    private static AvailabilitySpan span(State state, FindingCode code, String cause) {
+    static AvailabilitySpan span(State state, FindingCode code, String cause) {
         String line = cause.lines().findFirst().orElse("");
         return AvailabilitySpan.newBuilder()
                 .setState(state)

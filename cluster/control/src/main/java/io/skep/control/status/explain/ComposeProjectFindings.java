@@ -6,12 +6,14 @@ import io.skep.apitypes.finding.Hint;
 import io.skep.common.text.ShellWords;
 import io.skep.control.model.Nodes;
 import io.skep.control.model.StackUpdates;
+import io.skep.control.project.ProjectPolicy;
 import io.skep.store.ClusterState;
 import io.skep.wire.Node;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
-/** Reports the projects that Docker Compose runs on nodes, outside the cluster's care. */
+/** Reports the Compose projects that nobody watches, and those that run beside the stack of their name. */
 public final class ComposeProjectFindings {
     private ComposeProjectFindings() {}
 
@@ -20,35 +22,40 @@ public final class ComposeProjectFindings {
         for (Node node : state.nodes().values()) {
             if (Nodes.isReady(node)) {
                 for (String project : node.getDescription().getComposeProjectsList()) {
-                    findings.add(describe(state, node, project).withKey("compose " + project));
+                    describe(state, node, project)
+                            .ifPresent(finding -> findings.add(finding.withKey("compose " + project)));
                 }
             }
         }
         return findings;
     }
 
-    private static Finding describe(ClusterState state, Node node, String project) {
-        String option = "-p " + ShellWords.quote(project);
-        String down = "docker compose " + option + " down";
+    private static Optional<Finding> describe(ClusterState state, Node node, String project) {
         if (state.services().values().stream()
                 .anyMatch(service ->
                         !service.getStopped() && StackUpdates.stackOf(service).equals(project))) {
-            return new Finding(
+            return Optional.of(new Finding(
                     FindingCode.COMPOSE_PROJECT_DUPLICATE,
                     Finding.Severity.WARNING,
                     FindingSubjects.of(node),
                     "Docker Compose runs project " + project
                             + " beside the stack of that name; both may write to its data",
-                    new Hint("on that node, remove Compose's containers", down));
+                    new Hint(
+                            "on that node, remove Compose's containers",
+                            "docker compose -p " + ShellWords.quote(project) + " down")));
         }
-        return new Finding(
+        boolean reports = node.getDescription().hasProjects();
+        if (reports && ProjectPolicy.of(state, node) != ProjectPolicy.QUIET) {
+            return Optional.empty();
+        }
+        return Optional.of(new Finding(
                         FindingCode.COMPOSE_PROJECT_UNMANAGED,
                         Finding.Severity.NOTICE,
                         FindingSubjects.of(node),
-                        "Docker Compose runs project " + project + ", which Skep does not monitor, back up or move",
-                        new Hint(
-                                "to make it a stack with the same named volumes, run in its directory on that node",
-                                down + " && skep compose " + option + " up -d"))
-                .silent();
+                        "Docker Compose runs project " + project + ", whose faults cause no alarm",
+                        reports
+                                ? new Hint("watch that node's projects", ProjectPolicy.WATCHED.command(node))
+                                : new Hint("upgrade Skep on that node", ""))
+                .silent());
     }
 }

@@ -84,11 +84,18 @@ final class ProbeFindings {
         return Optional.of(new Finding(
                         FindingCode.PROXY_CLIENT_ERRORS,
                         Severity.WARNING,
-                        service == null ? DeviceHealth.subject(name) : FindingSubjects.of(service),
+                        route.getServiceId().isEmpty() ? DeviceHealth.subject(name) : FindingSubjects.of(route),
                         "it passes its probe, but clients' recent requests to " + name + " have failed",
-                        service == null
+                        route.getServiceId().isEmpty()
                                 ? new Hint("to test more than its port, add its route again with --probe /", "")
-                                : new Hint("check its logs", "skep logs " + ShellWords.quote(route.getServiceName())))
+                                : new Hint(
+                                        "check its logs",
+                                        route.hasProject()
+                                                ? ProjectHealth.logsCommand(
+                                                        FindingSubjects.of(route)
+                                                                .name(),
+                                                        route.getProject().getService())
+                                                : "skep logs " + ShellWords.quote(route.getServiceName())))
                 .withKey("clients " + name));
     }
 

@@ -10,6 +10,7 @@ import io.skep.common.text.ShellWords;
 import io.skep.control.model.CommandException;
 import io.skep.control.model.CommandException.Code;
 import io.skep.control.model.Lookups;
+import io.skep.control.model.Nodes;
 import io.skep.control.model.TaskSockets;
 import io.skep.control.model.TaskStates;
 import io.skep.control.network.proxy.ProxyCommands;
@@ -90,6 +91,10 @@ public final class ProxyStatus {
     }
 
     private boolean isVisible(ProxyRoute route) {
+        if (route.hasProject()) {
+            Node node = visible.nodes().get(route.getProject().getNodeId());
+            return node != null && node.hasProjectNames();
+        }
         // A view has all devices or none.
         return route.getServiceId().isEmpty()
                 ? route.getDashboard() || RouteTable.settings(visible).getExternalRoutesCount() > 0
@@ -106,6 +111,12 @@ public final class ProxyStatus {
 
     /** Counts the running tasks that the proxy can reach. */
     public long runningTasks(ProxyRoute route) {
+        if (route.hasProject()) {
+            return route.getProject().getContainerId().isEmpty()
+                            || Nodes.isLost(state, route.getProject().getNodeId())
+                    ? 0
+                    : 1;
+        }
         return state.tasksOfService(route.getServiceId()).stream()
                 .filter(task -> TaskStates.isServing(task)
                         && (route.getDirect() || task.getSpec().getProxyPort() != 0))
@@ -136,14 +147,16 @@ public final class ProxyStatus {
             if (isVisible(conflict.route())) {
                 findings.add(warning(
                                 FindingCode.PROXY_ROUTE_CONFLICT,
-                                subject(conflict.route()),
+                                FindingSubjects.of(conflict.route()),
                                 url(conflict.route()) + " is already in use by " + owner(conflict.winner()),
                                 new Hint("choose another name in the label " + SkepLabel.PROXY_HOST.key(), ""))
                         .withKey(url(conflict.route())));
             }
         }
         for (ProxyRoute route : routes()) {
-            certificate(route).findingFor(subject(route), route.getHost()).ifPresent(findings::add);
+            certificate(route)
+                    .findingFor(FindingSubjects.of(route), route.getHost())
+                    .ifPresent(findings::add);
         }
         findings.addAll(ProbeFindings.of(state, visible, routes(), now));
         findings.addAll(certificates.withoutRoutes(visible));
@@ -186,12 +199,6 @@ public final class ProxyStatus {
 
     private String owner(ProxyRoute route) {
         return isVisible(route) ? RouteTable.owner(route) : "another service";
-    }
-
-    private static Subject subject(ProxyRoute route) {
-        return route.getServiceId().isEmpty()
-                ? Subject.CLUSTER
-                : new Subject("service", route.getServiceId(), route.getServiceName());
     }
 
     private static Finding warning(FindingCode code, Subject subject, String message, Hint hint) {

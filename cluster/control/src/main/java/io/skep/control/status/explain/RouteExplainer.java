@@ -7,6 +7,7 @@ import io.skep.common.NodeCondition;
 import io.skep.control.model.Nodes;
 import io.skep.control.network.proxy.RouteProbes;
 import io.skep.control.network.proxy.RouteTable;
+import io.skep.control.project.Project;
 import io.skep.store.ClusterState;
 import io.skep.store.view.DisplayFormat;
 import io.skep.wire.Node;
@@ -57,6 +58,10 @@ public final class RouteExplainer {
         Service service = state.services().get(route.getServiceId());
         if (service != null) {
             return new Explainer(state, visible, now).explain(service);
+        }
+        if (route.hasProject()) {
+            return new ProjectExplainer(state, visible, now)
+                    .explain(Project.named(state, RouteTable.projectOf(route)).getFirst());
         }
         String name = RouteProbes.name(route);
         ProxyStatus status = new ProxyStatus(state, visible, now);

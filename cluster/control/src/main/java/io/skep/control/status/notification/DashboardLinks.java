@@ -42,6 +42,7 @@ public final class DashboardLinks {
             case "stack" -> app(subject.name());
             case "service" -> service(subject.name());
             case "volume" -> volume(subject.name());
+            case "project" -> page("project", subject.id());
             case "node" -> page("node", subject.id());
             default -> home;
         };

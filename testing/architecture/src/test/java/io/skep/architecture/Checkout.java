@@ -9,12 +9,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The source tree under test. */
-final class Project {
+final class Checkout {
     static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
     private static final Pattern MODULE = Pattern.compile("<module>([^<]+)</module>");
 
-    private Project() {}
+    private Checkout() {}
 
     /** Returns the directories of the Maven modules relative to the root, such as {@code cluster/raft}. */
     static List<String> modules() {

@@ -1,0 +1,47 @@
+package io.skep.cli.app;
+
+import io.skep.apitypes.app.AppRoutes;
+import io.skep.apitypes.app.AppSummary;
+import io.skep.apitypes.app.ProjectSummary;
+import io.skep.http.ApiClient;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The app that a user has named. */
+sealed interface NamedApp {
+    String HELP = "A stack, a project, or NODE/PROJECT";
+
+    record OfProject(ProjectSummary project) implements NamedApp {}
+
+    /** A stack, or a service outside any. */
+    record OfServices(AppSummary app) implements NamedApp {}
+
+    static NamedApp find(ApiClient api, String name) throws IOException {
+        return lookUp(api, name).orElseThrow(() -> new IOException("no such app: " + name + "; see: skep app ls"));
+    }
+
+    /** A name without a node means the stack, if a project has that name too. */
+    static Optional<NamedApp> lookUp(ApiClient api, String name) throws IOException {
+        for (AppSummary app : api.findOrEmpty(AppRoutes.LIST.at())) {
+            if (app.name().equals(name)) {
+                return Optional.of(new OfServices(app));
+            }
+        }
+        return project(api, name).map(OfProject::new);
+    }
+
+    static Optional<ProjectSummary> project(ApiClient api, String name) throws IOException {
+        List<ProjectSummary> found = api.findOrEmpty(AppRoutes.PROJECTS.at()).stream()
+                .filter(project -> List.of(
+                                project.name(), project.qualifiedName(), project.nodeId() + "/" + project.name())
+                        .contains(name))
+                .toList();
+        if (found.size() > 1) {
+            throw new IOException("project " + name + " is on several nodes; choose one of "
+                    + found.stream().map(ProjectSummary::qualifiedName).collect(Collectors.joining(", ")));
+        }
+        return found.stream().findFirst();
+    }
+}

@@ -1,0 +1,201 @@
+package io.skep.control.status.explain;
+
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.apitypes.finding.Hint;
+import io.skep.common.Times;
+import io.skep.common.container.ProjectMember;
+import io.skep.common.label.SkepLabel;
+import io.skep.common.text.ControlCharacters;
+import io.skep.common.text.ShellWords;
+import io.skep.control.model.Nodes;
+import io.skep.control.model.Shutdowns;
+import io.skep.control.model.TaskPorts;
+import io.skep.control.network.proxy.ProbeRing;
+import io.skep.control.network.proxy.ProjectService;
+import io.skep.control.network.proxy.RouteProbes;
+import io.skep.control.network.proxy.RouteTable;
+import io.skep.control.project.Project;
+import io.skep.store.ClusterState;
+import io.skep.store.view.DisplayFormat;
+import io.skep.wire.AvailabilitySpan;
+import io.skep.wire.AvailabilitySpan.State;
+import io.skep.wire.BackendFailure;
+import io.skep.wire.Node;
+import io.skep.wire.ProjectContainer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * What is wrong with the containers of a project, by its node's last report and the probes of its names.
+ *
+ * @param faults the most severe first. One is critical if no container of its service works
+ */
+public record ProjectHealth(Project project, List<Finding> faults) {
+    /** For a container whose port has never been open, which may be migrating its data. */
+    private static final Duration SLOW_START = Duration.ofMinutes(5);
+
+    public static ProjectHealth of(ClusterState state, Project project, Instant now) {
+        List<Finding> faults = new ArrayList<>();
+        for (ProjectService service : ProjectService.of(project)) {
+            List<ProjectContainer> failing = service.containers().stream()
+                    .filter(ProjectHealth::isFailing)
+                    .toList();
+            boolean works =
+                    service.containers().stream().anyMatch(each -> Project.isUp(each) && !failing.contains(each));
+            failing.forEach(
+                    container -> faults.add(fault(project, container, works ? Severity.WARNING : Severity.CRITICAL)));
+            if (failing.isEmpty()) {
+                probeFault(state, service, now).ifPresent(faults::add);
+            }
+        }
+        faults.sort(Comparator.comparing(Finding::severity));
+        return new ProjectHealth(project, faults);
+    }
+
+    public static boolean isFailing(ProjectContainer container) {
+        return codeOf(container).isPresent();
+    }
+
+    private static Optional<FindingCode> codeOf(ProjectContainer container) {
+        return switch (container.getState()) {
+            case CRASH_LOOP -> Optional.of(FindingCode.PROJECT_CRASH_LOOP);
+            case UNHEALTHY -> Optional.of(FindingCode.PROJECT_UNHEALTHY);
+            case FAILED -> Optional.of(FindingCode.PROJECT_CONTAINER_FAILED);
+            case RUNNING, STARTING, PAUSED, STOPPED, COMPLETED, UNKNOWN, UNRECOGNIZED -> Optional.empty();
+        };
+    }
+
+    private static Finding fault(Project project, ProjectContainer container, Severity severity) {
+        String target = ShellWords.quote(project.qualifiedName()) + " " + container.getService();
+        List<Hint> hints = new ArrayList<>(
+                List.of(new Hint("check its logs", logsCommand(project.qualifiedName(), container.getService()))));
+        switch (container.getState()) {
+            case UNHEALTHY -> hints.add(new Hint("restart it", "skep app restart " + target));
+            case FAILED ->
+                hints.add(new Hint(
+                        "start it again, or remove the container if it is no longer needed",
+                        "skep app start " + target));
+            default -> {}
+        }
+        return new Finding(
+                        codeOf(container).orElseThrow(),
+                        severity,
+                        FindingSubjects.of(project),
+                        label(project, container) + " " + describe(container),
+                        List.of(),
+                        hints)
+                .withKey(container.getService() + " " + container.getNumber());
+    }
+
+    static String logsCommand(String project, String service) {
+        return "skep app logs " + ShellWords.quote(project) + " " + service;
+    }
+
+    /** Returns a container's name within its project, which a recreation does not change. */
+    static String label(Project project, ProjectContainer container) {
+        return project.report().getStandalone()
+                ? "its container"
+                : container.getService() + (container.getNumber() > 1 ? "-" + container.getNumber() : "");
+    }
+
+    /** Returns a clause without a subject. */
+    static String describe(ProjectContainer container) {
+        String cause = container.getCause().isEmpty() ? "" : ": " + ControlCharacters.escape(container.getCause());
+        return switch (container.getState()) {
+            case RUNNING -> "is running";
+            case STARTING -> "is starting";
+            case UNHEALTHY -> "fails its health check";
+            case PAUSED -> "is paused";
+            case STOPPED -> "is stopped" + cause;
+            case COMPLETED -> "has exited with 0";
+            case FAILED -> "has failed" + cause;
+            case CRASH_LOOP -> "keeps failing" + cause;
+            case UNKNOWN, UNRECOGNIZED -> "has a state that only a later release knows";
+        };
+    }
+
+    private static Optional<Finding> probeFault(ClusterState state, ProjectService service, Instant now) {
+        Project project = service.project();
+        String id = ProjectMember.serviceId(project.node().getId(), project.name(), service.name());
+        List<BackendFailure> reports = project.node().getProjectNames().getClaimsCount() == 0
+                ? List.of()
+                : ProbeVerdict.reports(state)
+                        .filter(each -> each.getServiceId().equals(id))
+                        .toList();
+        if (reports.isEmpty() || service.container().getState() != ProjectContainer.State.RUNNING) {
+            return Optional.empty();
+        }
+        Set<String> proxies = ProbeVerdict.proxies(state, ProbeRing.of(state));
+        ProbeVerdict verdict = ProbeVerdict.of(
+                reports,
+                RouteTable.of(state).routes().stream()
+                        .filter(route -> route.getServiceId().equals(id) && route.hasProbe())
+                        .collect(Collectors.toMap(RouteProbes::name, _ -> proxies)));
+        if (verdict == null
+                || verdict.harmless()
+                || now.isBefore(Times.of(service.container().getSince())
+                        .plus(verdict.failure().getMaybeStarting() ? SLOW_START : TaskPorts.startGrace(0)))) {
+            return Optional.empty();
+        }
+        return Optional.of(new Finding(
+                        FindingCode.PROJECT_UNREACHABLE,
+                        verdict.isPartial() ? Severity.WARNING : Severity.CRITICAL,
+                        FindingSubjects.of(project),
+                        verdict.qualify(
+                                label(project, service.container()) + " " + ProbeVerdict.describe(verdict.failure())
+                                        + " at " + verdict.failure().getRoute()),
+                        new Hint("check its logs", logsCommand(project.qualifiedName(), service.name())),
+                        new Hint(
+                                "check that it listens on 0.0.0.0, on the port of the label "
+                                        + SkepLabel.PROXY_PORT.key(),
+                                ""),
+                        ProbeFindings.CHOOSE_PATH)
+                .withKey(service.name() + " probe"));
+    }
+
+    public boolean isStopped() {
+        return faults.isEmpty() && project.containers().stream().noneMatch(Project::isUp);
+    }
+
+    /** Returns whether the project answers, as a span without times. */
+    public AvailabilitySpan observe(ClusterState state) {
+        Node node = project.node();
+        if (isStopped()) {
+            return AppObservations.span(State.PLANNED, FindingCode.SERVICE_STOPPED, "it is stopped");
+        } else if (Shutdowns.current(state) != null) {
+            return AppObservations.span(State.PLANNED, FindingCode.SHUTDOWN_IN_PROGRESS, "the cluster is shut down");
+        } else if (Shutdowns.isRebooting(state, node.getId())) {
+            return AppObservations.span(State.PLANNED, FindingCode.REBOOT_IN_PROGRESS, "its host is being rebooted");
+        } else if (Nodes.isDown(node)) {
+            return AppObservations.span(
+                    State.DOWN, FindingCode.NODE_UNAVAILABLE, "node " + DisplayFormat.name(node) + " is down");
+        } else if (!faults.isEmpty()) {
+            Finding worst = faults.getFirst();
+            return AppObservations.span(
+                    worst.severity() == Severity.CRITICAL ? State.DOWN : State.DEGRADED, worst.code(), worst.message());
+        }
+        // A helper that the owner leaves stopped is no downtime, but a stopped entrance is.
+        List<ProjectService> entrances = ProjectService.of(project).stream()
+                .filter(service -> !service.ports().isEmpty() || service.wantsRoute())
+                .toList();
+        if (!entrances.isEmpty() && entrances.stream().noneMatch(service -> Project.isUp(service.container()))) {
+            ProjectContainer first = entrances.getFirst().container();
+            return AppObservations.span(
+                    State.PLANNED, FindingCode.SERVICE_STOPPED, label(project, first) + " " + describe(first));
+        }
+        return project.containers().stream()
+                .filter(container -> container.getState() == ProjectContainer.State.STARTING)
+                .findFirst()
+                .map(container -> AppObservations.span(
+                        State.PLANNED, FindingCode.TASK_STARTING, label(project, container) + " is starting"))
+                .orElse(AppObservations.UP);
+    }
+}

@@ -1,0 +1,152 @@
+package io.skep.control.network.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.Finding.Severity;
+import io.skep.apitypes.finding.FindingCode;
+import io.skep.common.label.SkepLabel;
+import io.skep.control.ControlFixtures;
+import io.skep.control.TestLeader;
+import io.skep.control.access.AuthorizedView;
+import io.skep.control.access.CallerPermissions;
+import io.skep.control.model.Lookups;
+import io.skep.control.status.explain.ProjectFindings;
+import io.skep.store.Kind;
+import io.skep.wire.AccessRule;
+import io.skep.wire.ApiCaller;
+import io.skep.wire.Cluster;
+import io.skep.wire.Command;
+import io.skep.wire.CreateServiceRequest;
+import io.skep.wire.Network;
+import io.skep.wire.Node;
+import io.skep.wire.ProjectContainer;
+import io.skep.wire.ProxyRoute;
+import io.skep.wire.ServiceSpec;
+import io.skep.wire.UpdateProxy;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a node's report can and cannot bring about. */
+final class ProjectResolverTest {
+    private final TestLeader leader = new TestLeader(
+            ControlFixtures.world(
+                    ControlFixtures.node("oak").build(),
+                    ControlFixtures.node("elm").build()),
+            ControlFixtures.ids(1));
+
+    @BeforeEach
+    void startProxy() {
+        Network.Builder ingress = ControlFixtures.network("ingress");
+        ingress.getSpecBuilder().setIngress(true);
+        leader.change(transaction -> transaction.put(Kind.NETWORK, ingress.build()));
+        leader.run(Command.newBuilder()
+                .setUpdateProxy(UpdateProxy.newBuilder().setEnabled(true).setLanDomain("home")));
+    }
+
+    @Test
+    void onlyAnApprovedNodeGetsNames() {
+        report("oak", "watched", web("photos.home"));
+        assertThat(owners()).isEmpty();
+        report("oak", "approved", web("photos.home"));
+        assertThat(owners()).containsExactly("host-oak/photos/web");
+        report("oak", "quiet", web("photos.home"));
+        assertThat(owners()).isEmpty();
+    }
+
+    @Test
+    void aNameStaysWithItsFirstOwnerThroughARecreation() {
+        report("oak", "approved", web("photos.home"));
+        report("elm", "approved", web("photos.home"));
+        report("oak", "approved", web("photos.home").setId("recreated"));
+        assertThat(owners()).containsExactly("host-oak/photos/web");
+    }
+
+    @Test
+    void aProjectTakesNoNameOfAService() {
+        ServiceSpec.Builder spec = ControlFixtures.spec("shop_web", 1);
+        spec.getAnnotationsBuilder().putAllLabels(web("shop.home").getLabelsMap());
+        leader.run(Command.newBuilder()
+                .setCreateService(CreateServiceRequest.newBuilder().setSpec(spec)));
+        report("oak", "approved", web("shop.home"));
+        assertThat(owners()).containsExactly("shop_web");
+    }
+
+    @Test
+    void aLoginIsRefusedWhileAPortBypassesIt() {
+        ProjectContainer.Builder guarded = web("photos.home").putLabels("io.skep.proxy.login", "all");
+        report("oak", "approved", guarded);
+        assertThat(owners()).hasSize(1);
+        report(
+                "oak",
+                "approved",
+                guarded.addPorts(ProjectContainer.Port.newBuilder()
+                        .setPublished(8080)
+                        .setTarget(80)
+                        .setProtocol("tcp")));
+        assertThat(owners()).isEmpty();
+        assertThat(findings()).extracting(Finding::code).containsExactly(FindingCode.PROJECT_ROUTE_REFUSED);
+    }
+
+    @Test
+    void anUpgradedClusterNeitherAlarmsNorShowsProjectsToViewers() {
+        Cluster.Builder cluster =
+                Lookups.requireCluster(leader.state()).toBuilder().setWatchesProjects(false);
+        cluster.getAccessBuilder()
+                .setEnabled(true)
+                .addRulesBuilder()
+                .setSubject("anna")
+                .setRole(AccessRule.Role.VIEWER);
+        leader.change(transaction -> transaction.put(Kind.CLUSTER, cluster.build()));
+        ProjectContainer.Builder crashing = web("").clearLabels().setState(ProjectContainer.State.CRASH_LOOP);
+        report("oak", "", crashing);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.NOTICE);
+        assertThat(viewerSeesProjects()).isFalse();
+
+        report("oak", "watched", crashing);
+        assertThat(findings()).extracting(Finding::severity).containsExactly(Severity.CRITICAL);
+        assertThat(viewerSeesProjects()).isTrue();
+    }
+
+    private boolean viewerSeesProjects() {
+        CallerPermissions anna = CallerPermissions.of(
+                CallerPermissions.access(leader.state()),
+                ApiCaller.newBuilder().setName("anna").build());
+        return AuthorizedView.of(leader.state(), anna).nodes().values().stream()
+                .anyMatch(node -> node.getDescription().hasProjects());
+    }
+
+    private static ProjectContainer.Builder web(String name) {
+        return ProjectContainer.newBuilder()
+                .setId("first")
+                .setService("web")
+                .setNumber(1)
+                .setState(ProjectContainer.State.RUNNING)
+                .setBridged(true)
+                .putLabels("io.skep.proxy.host", name)
+                .putLabels("io.skep.proxy.port", "80");
+    }
+
+    private void report(String nodeId, String policy, ProjectContainer.Builder container) {
+        Node.Builder node = Lookups.require(leader.state(), Kind.NODE, nodeId).toBuilder();
+        node.getSpecBuilder().getAnnotationsBuilder().putLabels(SkepLabel.PROJECTS.key(), policy);
+        node.getDescriptionBuilder()
+                .getProjectsBuilder()
+                .clear()
+                .addProjectsBuilder()
+                .setName("photos")
+                .addContainers(container);
+        leader.change(transaction -> transaction.put(Kind.NODE, ProjectResolver.resolved(transaction, node.build())));
+    }
+
+    private List<String> owners() {
+        return RouteTable.of(leader.state()).routes().stream()
+                .map(ProxyRoute::getServiceName)
+                .toList();
+    }
+
+    private List<Finding> findings() {
+        return ProjectFindings.of(leader.state(), leader.state(), ControlFixtures.START);
+    }
+}

@@ -1,0 +1,93 @@
+package io.skep.e2e.dashboard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.skep.e2e.lab.Await;
+import io.skep.e2e.lab.LabHost;
+import io.skep.e2e.lab.SharedHosts;
+import io.skep.e2e.lab.Shell;
+import io.skep.e2e.proxy.ProxyLab;
+import java.nio.file.Files;
+import java.util.Objects;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Looks after a project of a worker in the dashboard. */
+@Order(SharedHosts.ORDER)
+class ProjectPageTest {
+    @RegisterExtension
+    private final SharedHosts shared = new SharedHosts();
+
+    @Test
+    void showsNamesAndStopsAProject() throws Exception {
+        ProxyLab cluster = new ProxyLab(shared.managerAndWorker());
+        LabHost worker = shared.lab().host(2);
+        worker.docker(
+                        "run",
+                        "--detach",
+                        "--name=clock",
+                        "--restart=always",
+                        "--stop-signal=KILL",
+                        "--publish=8080:80",
+                        "bb:1",
+                        "sh",
+                        "-c",
+                        "echo '<b>ticking' | tee /index.html; exec httpd -f")
+                .expect();
+        LabHost laptop = shared.lab().add(3);
+        Process server = new ProcessBuilder(
+                        "nsenter",
+                        "--net=/run/netns/" + laptop.name(),
+                        System.getProperty("skep.home") + "/bin/skep",
+                        "dashboard",
+                        "-H",
+                        cluster.manager().socket())
+                .redirectErrorStream(true)
+                .start();
+        try (Browser browser =
+                new Browser(laptop, Files.createDirectories(shared.lab().state().resolve("browser")))) {
+            browser.open(Objects.requireNonNull(server.inputReader().readLine()));
+            PageAudit audit = new PageAudit(browser);
+            browser.awaitText("Projects", "clock");
+            audit.check("projects");
+            browser.press("clock");
+            browser.awaitText("1 of 1 container running", "bb:1");
+            audit.check("project");
+            browser.press("Logs");
+            browser.awaitText("<b>ticking");
+            browser.press("Shell");
+            browser.press("clock");
+            browser.awaitText("/ #");
+            browser.run("history.back()");
+            browser.press("Usage");
+            audit.check("project-usage");
+
+            browser.press("Names");
+            confirm(browser, "Approve", "skep app policy");
+            browser.press("Add a name");
+            browser.fill("Name", "clock.home");
+            browser.press("Add a name");
+            cluster.awaitResponse(cluster.manager().address(), "https://clock.home", "ticking");
+            browser.press("Close");
+            browser.awaitText("clock.home");
+            audit.check("project-names");
+
+            confirm(browser, "Stop", "skep app stop");
+            browser.awaitTextIn(".page-header", "stopped");
+            assertThat(worker.docker("ps", "--quiet").expect()).isEmpty();
+            assertThat(audit.takeProblems()).isEmpty();
+        } finally {
+            server.destroy();
+            server.waitFor();
+        }
+    }
+
+    private static void confirm(Browser browser, String button, String command) {
+        browser.press(button);
+        browser.awaitText(command);
+        browser.press(button);
+        browser.press("Close");
+        Await.untilEquals("the dialog closes", Shell.COMMAND_TIMEOUT, "", () -> browser.text("dialog"));
+    }
+}

@@ -11,13 +11,23 @@ import java.util.Map;
  * @param volumes the volumes that get another name or more labels; all others keep theirs
  * @param imageNames further names for images, each with the image's ID in Docker
  * @param sharesCluster whether the cluster has other hosts, so that this one cannot undo its adoption alone
+ * @param keepsCompose whether the projects stay containers of Docker Compose
  */
 public record AdoptionRequest(
-        List<String> containers, List<MovedVolume> volumes, Map<String, String> imageNames, boolean sharesCluster) {
+        List<String> containers,
+        List<MovedVolume> volumes,
+        Map<String, String> imageNames,
+        boolean sharesCluster,
+        boolean keepsCompose) {
     public AdoptionRequest {
         containers = List.copyOf(containers);
         volumes = List.copyOf(volumes);
         imageNames = Map.copyOf(imageNames);
+    }
+
+    public AdoptionRequest(
+            List<String> containers, List<MovedVolume> volumes, Map<String, String> imageNames, boolean sharesCluster) {
+        this(containers, volumes, imageNames, sharesCluster, false);
     }
 
     public static AdoptionRequest read(JsonView json) {
@@ -25,14 +35,21 @@ public record AdoptionRequest(
                 json.strings("Containers"),
                 json.list("Volumes").stream().map(MovedVolume::read).toList(),
                 json.texts("ImageNames"),
-                json.flag("SharesCluster"));
+                json.flag("SharesCluster"),
+                json.flag("KeepsCompose"));
     }
 
     public Map<String, Object> json() {
         return Map.of(
-                "Containers", containers,
-                "Volumes", volumes.stream().map(MovedVolume::json).toList(),
-                "ImageNames", imageNames,
-                "SharesCluster", sharesCluster);
+                "Containers",
+                containers,
+                "Volumes",
+                volumes.stream().map(MovedVolume::json).toList(),
+                "ImageNames",
+                imageNames,
+                "SharesCluster",
+                sharesCluster,
+                "KeepsCompose",
+                keepsCompose);
     }
 }

@@ -15,6 +15,7 @@ import io.skep.provision.adopt.AdoptionUndo;
 import io.skep.provision.adopt.ComposeHost;
 import io.skep.provision.adopt.ComposeHostsAdoption;
 import io.skep.provision.adopt.ContainerAdopter;
+import io.skep.provision.adopt.KeptComposeAdopter;
 import io.skep.provision.apply.ClusterHosts;
 import io.skep.provision.host.HostConnector;
 import io.skep.provision.inventory.Inventory;
@@ -29,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -46,7 +48,7 @@ import picocli.CommandLine.Parameters;
             "In a swarm, the managers get Skep one at a time; workers keep Docker, and their containers keep running.",
             "Run it again to finish an interrupted run."
         },
-        footer = {"skep cluster adopt", "skep cluster adopt oak elm ash --dry-run"},
+        footer = {"skep cluster adopt --keep-compose", "skep cluster adopt oak elm ash --dry-run"},
         mixinStandardHelpOptions = true)
 final class ClusterAdoptCommand implements Callable<Integer> {
     private static final String UNLOCK_VARIABLE = "SKEP_UNLOCK_KEY";
@@ -73,6 +75,17 @@ final class ClusterAdoptCommand implements Callable<Integer> {
             description =
                     "Return to Docker: a Compose host with its current data, a swarm and its managers' volumes as they were")
     private boolean undo;
+
+    @Option(
+            names = "--keep-compose",
+            description =
+                    "Replace only the engine: the projects stay with Docker Compose, and their containers keep their names, logs and addresses")
+    private boolean keepCompose;
+
+    @Option(
+            names = "--allow-newer-docker",
+            description = "Adopt a Compose host whose Docker is newer than this release knows")
+    private boolean allowNewerDocker;
 
     @Option(
             names = "--name",
@@ -148,7 +161,10 @@ final class ClusterAdoptCommand implements Callable<Integer> {
                     targets.isEmpty()
                             ? List.of(thisHost(ssh, connector))
                             : findComposeHosts(targets, hasFile, connector));
-            if (composeHosts.isEmpty()) {
+            if (composeHosts.isEmpty() && keepCompose) {
+                throw new IOException(
+                        "--keep-compose needs a host whose Docker is in no swarm; adopt a swarm without it");
+            } else if (composeHosts.isEmpty()) {
                 adoptSwarm(new AdoptionHosts(targets, connector, unlockKey, report), progress);
             } else {
                 adoptComposeHosts(composeHosts, connector, progress, report);
@@ -303,16 +319,29 @@ final class ClusterAdoptCommand implements Callable<Integer> {
                     planOptions
                             .provisioner(terminal, options.file(), inventory, hosts, progress)
                             .admission(),
-                    List.of(new ContainerAdopter(), new ProjectAdopter(terminal)),
+                    keepsCompose(pending)
+                            ? List.of(new KeptComposeAdopter())
+                            : List.of(new ContainerAdopter(), new ProjectAdopter(terminal)),
                     new AdoptionCaller(terminal, options, planOptions, connector, progress, confirmed),
                     report,
-                    timeout);
+                    new ComposeHostsAdoption.Choices(dryRun, allowNewerDocker, timeout));
             if (undo) {
-                adoption.undo(dryRun);
+                adoption.undo();
             } else {
-                adoption.run(ClusterPlanOptions.supply(terminal, packages, options.file(), progress), dryRun);
+                adoption.run(ClusterPlanOptions.supply(terminal, packages, options.file(), progress));
             }
         }
+    }
+
+    /** An interrupted run continues as it began. */
+    private boolean keepsCompose(List<ComposeHost> hosts) throws IOException {
+        Optional<Boolean> begun =
+                hosts.stream().flatMap(host -> host.keepsCompose().stream()).findFirst();
+        if (keepCompose && !undo && !begun.orElse(true)) {
+            throw new IOException(
+                    "an interrupted run has begun to turn the projects into stacks; finish it without --keep-compose, or add --undo");
+        }
+        return begun.orElse(keepCompose);
     }
 
     private String unlockKey() throws IOException {

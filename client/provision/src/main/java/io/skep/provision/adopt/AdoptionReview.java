@@ -44,13 +44,16 @@ final class AdoptionReview {
     private final NodeAdmission admission;
     private final List<WorkloadAdopter> adopters;
     private final ProvisionProgress progress;
+    private final ComposeHostsAdoption.Choices choices;
     private final Map<ComposeHost, ComposeHostPlan> plans = new LinkedHashMap<>();
 
     AdoptionReview(
             AdoptionInventory inventory,
             NodeAdmission admission,
             List<WorkloadAdopter> adopters,
-            ProvisionProgress progress) {
+            ProvisionProgress progress,
+            ComposeHostsAdoption.Choices choices) {
+        this.choices = choices;
         this.inventory = inventory;
         this.admission = admission;
         this.adopters = adopters;
@@ -76,12 +79,15 @@ final class AdoptionReview {
                 findings.add(blocker("there is no Skep package for "
                         + node.facts().machine().architecture() + "; name one from a release with --package"));
             } else if (file.glibcProblem(node.facts().machine().glibc()) == null) {
-                findings.addAll(host.check(file, plan.request(admission.cluster() != null)));
+                host.check(file, plan.request(admission.cluster() != null))
+                        .forEach(finding -> findings.add(withOverride(finding, plan.docker())));
             }
             checkSettings(node.host(), Objects.requireNonNull(dockers.get(node.host())), findings);
             checkPorts(node, AppCheck.probes(host, plan.docker(), node.address()), findings);
-            plans.forEach(
-                    (other, earlier) -> findings.addAll(conflicts(plan.docker(), other.name(), earlier.docker())));
+            if (!plan.keepsCompose()) {
+                plans.forEach(
+                        (other, earlier) -> findings.addAll(conflicts(plan.docker(), other.name(), earlier.docker())));
+            }
             plans.put(host, plan);
             print(host, findings);
             all.addAll(findings);
@@ -116,17 +122,47 @@ final class AdoptionReview {
         }
     }
 
+    private Finding withOverride(Finding finding, DockerSnapshot docker) {
+        if (finding.code() != FindingCode.ADOPTION_DOCKER_VERSION
+                || !docker.info().text("ServerVersion").matches("[3-9]\\d\\..*")) {
+            return finding;
+        }
+        return choices.allowsNewerDocker()
+                ? AdoptionFindings.warning(finding.code(), finding.message())
+                : AdoptionFindings.blocker(
+                        finding.code(), finding.message() + "; to try it nevertheless, add --allow-newer-docker");
+    }
+
+    /** Prints what will differ first. Only a dry run lists all that stays. */
     private void print(ComposeHost host, List<Finding> findings) {
-        Comparator<String> hostLast = Comparator.comparing(String::isEmpty).thenComparing(Comparator.naturalOrder());
-        Map<String, List<Finding>> sections = findings.stream()
-                .distinct()
-                .sorted(Comparator.comparing(Finding::severity)
-                        .reversed()
-                        .thenComparing(finding -> finding.code() != FindingCode.ADOPTION_PROJECT_CARRIED_OVER))
-                .collect(Collectors.groupingBy(
-                        AdoptionFindings::project, () -> new TreeMap<>(hostLast), Collectors.toList()));
-        sections.forEach((project, own) -> progress.section(
-                (project.isEmpty() ? "Host " : "Project " + project + " on ") + host.name(), host.name(), own));
+        Map<Boolean, List<Finding>> parts =
+                findings.stream().distinct().collect(Collectors.partitioningBy(AdoptionReview::differs));
+        List<Finding> differences = parts.getOrDefault(true, List.of()).stream()
+                .sorted(Comparator.comparing(Finding::severity))
+                .toList();
+        if (!differences.isEmpty()) {
+            progress.section("What will differ on " + host.name(), host.name(), differences);
+        }
+        if (choices.dryRun()) {
+            Comparator<String> hostLast =
+                    Comparator.comparing(String::isEmpty).thenComparing(Comparator.naturalOrder());
+            parts.getOrDefault(false, List.of()).stream()
+                    .sorted(Comparator.comparing(
+                            finding -> finding.code() != FindingCode.ADOPTION_PROJECT_CARRIED_OVER))
+                    .collect(Collectors.groupingBy(
+                            AdoptionFindings::project, () -> new TreeMap<>(hostLast), Collectors.toList()))
+                    .forEach((project, own) -> progress.section(
+                            (project.isEmpty() ? "Host " : "Project " + project + " on ") + host.name(),
+                            host.name(),
+                            own));
+        }
+    }
+
+    private static boolean differs(Finding finding) {
+        return finding.severity() != Severity.NOTICE
+                || (AdoptionFindings.project(finding).isEmpty()
+                        && List.of(FindingCode.ADOPTION_HOST_DIFFERS, FindingCode.ADOPTION_DOWNTIME)
+                                .contains(finding.code()));
     }
 
     private void checkSettings(InventoryHost host, DaemonFacts docker, List<Finding> findings) {
@@ -197,7 +233,7 @@ final class AdoptionReview {
     }
 
     /** Returns the ports that a container publishes on all addresses, such as {@code 80/tcp}. */
-    private static List<String> ports(JsonView container) {
+    static List<String> ports(JsonView container) {
         return container.members("HostConfig", "PortBindings").entrySet().stream()
                 .flatMap(port -> port.getValue().list().stream()
                         .filter(binding -> binding.text("HostIp").matches("|0\\.0\\.0\\.0|::")

@@ -113,7 +113,7 @@ final class AdoptionRollback {
         }
     }
 
-    private static JsonView withSameName(JsonView container, List<JsonView> running) {
+    static JsonView withSameName(JsonView container, List<JsonView> running) {
         return running.stream()
                 .filter(each -> each.strings("Names").contains(container.text("Name")))
                 .findFirst()

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A host whose Docker is, or was until its adoption, in no swarm: its records and the steps of {@code skepd adopt}. */
@@ -119,6 +120,11 @@ public final class ComposeHost implements AutoCloseable {
     public boolean wasInterrupted() {
         return (journal.phase() == Phase.SWITCHING || journal.phase() == Phase.CHECKING)
                 && (stage == AdoptionStage.CONVERTING || stage == AdoptionStage.CONVERTED);
+    }
+
+    /** Returns whether an interrupted run keeps Compose; nothing if none has begun to replace Docker. */
+    public Optional<Boolean> keepsCompose() {
+        return wasInterrupted() || isUndoing() ? Optional.of(journal.keepsCompose()) : Optional.empty();
     }
 
     /** Asks the host whether the stop of Docker's containers has begun. */

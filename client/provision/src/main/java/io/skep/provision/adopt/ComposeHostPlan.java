@@ -8,6 +8,7 @@ import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,9 +40,21 @@ record ComposeHostPlan(DockerSnapshot docker, List<Finding> findings, Map<String
             findings.addAll(plan.findings());
             saved.put(adopter.name(), plan.saved());
         }
+        findings.addAll(OwnerToolReview.findings(
+                docker,
+                host.shell().run(OwnerToolReview.SCRIPT, Map.of(), Duration.ofMinutes(1)),
+                saved.containsKey(KeptComposeAdopter.NAME)));
+        findings.add(
+                AdoptionFindings.note(
+                        FindingCode.ADOPTION_HOST_DIFFERS,
+                        "the cluster listens on TCP ports 2376, 2377 and 7946, and UDP ports 4789 and 7946; the host's firewall keeps its rules, also those in DOCKER-USER"));
         findings.addAll(downtime(docker));
         findings.addAll(tunnels(docker, host.clientAddress()));
         return new ComposeHostPlan(docker, findings, saved);
+    }
+
+    boolean keepsCompose() {
+        return saved.containsKey(KeptComposeAdopter.NAME);
     }
 
     /** Returns the input of the host's steps. */
@@ -57,8 +70,8 @@ record ComposeHostPlan(DockerSnapshot docker, List<Finding> findings, Map<String
                 .toList();
         var volumes =
                 requests.stream().flatMap(request -> request.volumes().stream()).toList();
-        Map<String, Object> merged =
-                new LinkedHashMap<>(new AdoptionRequest(containers, volumes, imageNames, sharesCluster).json());
+        Map<String, Object> merged = new LinkedHashMap<>(
+                new AdoptionRequest(containers, volumes, imageNames, sharesCluster, keepsCompose()).json());
         parts.stream()
                 .filter(part -> part.has("StackCheck"))
                 .forEach(part -> merged.put("StackCheck", part.fields("StackCheck")));

@@ -1,6 +1,8 @@
 package io.skep.provision.adopt;
 
+import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
+import io.skep.apitypes.finding.FindingCode;
 import io.skep.common.json.JsonView;
 import io.skep.http.ApiClient;
 import io.skep.provision.adopt.ComposeJournal.Phase;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Replaces Docker with Skep on Compose hosts, one at a time. The apps restart once: all that is slow happens before
@@ -35,7 +38,11 @@ public final class ComposeHostsAdoption {
         void apply() throws IOException;
     }
 
+    /** The command's options. The timeout applies to each wait for a node or its apps. */
+    public record Choices(boolean dryRun, boolean allowsNewerDocker, Duration timeout) {}
+
     private final AdoptionInventory inventory;
+    private final boolean dryRun;
     private final NodeAdmission admission;
     private final List<WorkloadAdopter> adopters;
     private final Caller caller;
@@ -44,26 +51,26 @@ public final class ComposeHostsAdoption {
     private final AdoptionReview review;
     private final AdoptionRollback rollback;
 
-    /** Creates an adoption. The timeout applies to each wait for a node or its apps. */
     public ComposeHostsAdoption(
             AdoptionInventory inventory,
             NodeAdmission admission,
             List<WorkloadAdopter> adopters,
             Caller caller,
             ProvisionProgress progress,
-            Duration timeout) {
+            Choices choices) {
+        this.dryRun = choices.dryRun();
         this.inventory = inventory;
         this.admission = admission;
         this.adopters = adopters;
         this.caller = caller;
         this.progress = progress;
-        this.timeout = timeout;
-        this.review = new AdoptionReview(inventory, admission, adopters, progress);
+        this.timeout = choices.timeout();
+        this.review = new AdoptionReview(inventory, admission, adopters, progress, choices);
         this.rollback = new AdoptionRollback(admission, adopters, progress, timeout);
     }
 
     /** Prints the plan and, unless this is a dry run, carries it out. */
-    public void run(PackageSupply packages, boolean dryRun) throws IOException {
+    public void run(PackageSupply packages) throws IOException {
         for (ComposeHost host : inventory.hosts()) {
             if (host.wasInterrupted() || host.isUndoing() || host.journal().phase() == Phase.ACCEPTED) {
                 if (dryRun) {
@@ -82,7 +89,7 @@ public final class ComposeHostsAdoption {
                 return;
             }
             progress.note(
-                    "The apps keep running while Skep is installed and gets their images, and then restart once.");
+                    "The apps keep running while Skep is installed and gets their images, and then restart once. --dry-run also lists what stays as it is.");
             caller.confirm();
             for (ComposeHost host : remaining) {
                 attempt(host, _ -> prepareAndSwitch(host, plan));
@@ -92,7 +99,7 @@ public final class ComposeHostsAdoption {
     }
 
     /** Undoes the adoptions that have not been accepted. */
-    public void undo(boolean dryRun) throws IOException {
+    public void undo() throws IOException {
         for (ComposeHost host : inventory.hosts().reversed()) {
             if (host.journal().phase() == Phase.NONE) {
                 progress.note("No adoption has changed " + host.name() + "; there is nothing to undo.");
@@ -150,6 +157,7 @@ public final class ComposeHostsAdoption {
                             host.skep().api(),
                             (container, running) -> successor(host, container, running))
                     .await(timeout);
+            checkClosedPorts(host);
             progress.status(host.name(), "all apps respond as before");
         } catch (IOException | RuntimeException e) {
             // Even a bug must not leave the apps down.
@@ -172,6 +180,25 @@ public final class ComposeHostsAdoption {
         accept(host);
     }
 
+    /** For stacks it is a warning, as is the plan's list of the firewall rules that no longer match. */
+    private void checkClosedPorts(ComposeHost host) throws IOException {
+        List<AppProbe> opened = ClosedPortCheck.opened(host, host.journal().closedPorts());
+        if (opened.isEmpty()) {
+            return;
+        }
+        String text = "other hosts can now reach what was closed to them: "
+                + opened.stream().map(ClosedPortCheck::describe).collect(Collectors.joining(", "))
+                + "; filter these ports in the chain DOCKER-USER, or publish them on 127.0.0.1";
+        if (keepsCompose()) {
+            throw new IOException(text);
+        }
+        progress.finding(AdoptionFindings.warning(FindingCode.ADOPTION_NETWORK_DIFFERS, text));
+    }
+
+    private boolean keepsCompose() {
+        return adopters.stream().anyMatch(KeptComposeAdopter.class::isInstance);
+    }
+
     private void prepareAndSwitch(ComposeHost host, ClusterPlan cluster) throws IOException {
         InventoryHost entry = inventory.entryOf(host);
         ComposeJournal journal = ComposeJournal.begin(inventory.inventory().name(), entry.role());
@@ -191,7 +218,8 @@ public final class ComposeHostsAdoption {
         Map<String, String> logins = host.logins();
         progress.status(host.name(), "recording which apps respond");
         ComposeHostPlan plan = review.renew(host);
-        host.store(journal.switching(plan, ticket, AppCheck.respondingPorts(host, plan.docker(), ticket.address())));
+        List<AppProbe> responding = AppCheck.respondingPorts(host, plan.docker(), ticket.address());
+        host.store(journal.switching(plan, ticket, responding, ClosedPortCheck.closed(host, responding, progress)));
         switchEngines(host, plan.request(ticket.joins()), logins);
     }
 
@@ -262,8 +290,10 @@ public final class ComposeHostsAdoption {
             host.store(host.journal().in(Phase.FINISHED));
             progress.note(host.name() + " is adopted.");
         }
-        progress.note(
-                "See the apps with skep status, and use skep compose in place of docker compose. To return to Docker at any time, run skep cluster leave.");
+        progress.note((keepsCompose()
+                        ? "See the apps with skep app ls, and keep using Docker Compose."
+                        : "See the apps with skep status, and use skep compose in place of docker compose.")
+                + " To return to Docker at any time, run skep cluster leave.");
     }
 
     private void rollBack(ComposeHost host) throws IOException {

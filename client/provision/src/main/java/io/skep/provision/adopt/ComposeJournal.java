@@ -53,7 +53,8 @@ record ComposeJournal(JsonView json) {
     }
 
     /** Adds all that the steps after Docker's stop need. */
-    ComposeJournal switching(ComposeHostPlan plan, NodeAdmission.Ticket ticket, List<AppProbe> responding)
+    ComposeJournal switching(
+            ComposeHostPlan plan, NodeAdmission.Ticket ticket, List<AppProbe> responding, List<AppProbe> closed)
             throws IOException {
         return with(Map.of(
                         "Docker",
@@ -62,6 +63,8 @@ record ComposeJournal(JsonView json) {
                         plan.saved(),
                         "Ticket",
                         ticket.json(),
+                        "Closed",
+                        closed.stream().map(AppProbe::json).toList(),
                         "Ports",
                         responding.stream().map(AppProbe::json).toList()))
                 .in(Phase.SWITCHING);
@@ -116,6 +119,15 @@ record ComposeJournal(JsonView json) {
     /** Returns the ports that responded under Docker. */
     List<AppProbe> ports() {
         return json.list("Ports").stream().map(AppProbe::read).toList();
+    }
+
+    /** Returns those of them that another host could not reach. */
+    List<AppProbe> closedPorts() {
+        return json.list("Closed").stream().map(AppProbe::read).toList();
+    }
+
+    boolean keepsCompose() {
+        return json.has("Saved", KeptComposeAdopter.NAME);
     }
 
     @Override

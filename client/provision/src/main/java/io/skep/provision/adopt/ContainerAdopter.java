@@ -47,14 +47,7 @@ public final class ContainerAdopter implements WorkloadAdopter {
                             + (DockerSnapshot.isRunning(container) ? "running" : "stopped")
                             + " container of this host, with a new ID and an empty log"));
         }
-        source.docker().plainContainers().stream()
-                .filter(container -> DockerSnapshot.isOneOff(container) && DockerSnapshot.isRunning(container))
-                .forEach(
-                        container -> findings.add(
-                                AdoptionFindings.blocker(
-                                        FindingCode.ADOPTION_CONTAINER_UNSUPPORTED,
-                                        "container " + DockerSnapshot.name(container)
-                                                + " runs a one-off command of Compose, which can be neither interrupted nor repeated safely; wait for it, or stop it")));
+        findings.addAll(runningCommands(source.docker()));
         steps.forEach(step -> findings.add(step.finding()));
         findings.addAll(
                 AddressFindings.of(source.docker(), steps, manager == null ? List.of() : manager.list("/services")));
@@ -63,6 +56,17 @@ public final class ContainerAdopter implements WorkloadAdopter {
                 && (manager == null || manager.call(ClusterRoutes.FEATURES.at()).level() >= SkepLabel.IPV6_NAT.level());
         findings.addAll(firewall.findings(source.docker(), steps, ipv6Nat));
         return new Plan(findings, Map.of(IPV6_NAT, ipv6Nat));
+    }
+
+    static List<Finding> runningCommands(DockerSnapshot docker) {
+        return docker.plainContainers().stream()
+                .filter(container -> DockerSnapshot.isOneOff(container) && DockerSnapshot.isRunning(container))
+                .map(
+                        container -> AdoptionFindings.blocker(
+                                FindingCode.ADOPTION_CONTAINER_UNSUPPORTED,
+                                "container " + DockerSnapshot.name(container)
+                                        + " runs a one-off command of Compose, which can be neither interrupted nor repeated safely; wait for it, or stop it"))
+                .toList();
     }
 
     @Override

@@ -76,17 +76,12 @@ final class FirewallReview {
             List<NetworkMapping.Step> networks = steps.stream()
                     .filter(step -> step.network().endpoint(container).has())
                     .toList();
-            boolean hasAddress = container.members("NetworkSettings", "Networks").values().stream()
-                    .anyMatch(endpoint -> !endpoint.text("GlobalIPv6Address").isEmpty());
             if (DockerSnapshot.project(container).isEmpty()) {
-                if (hasAddress && !allowsIpv6Nat() && bindsIpv6(container)) {
-                    findings.add(warning("the host's input rules no longer apply to the IPv6 clients of " + name
-                            + ", which Docker has proxied; filter them in the ip6tables chain DOCKER-USER"));
-                }
+                findings.addAll(ofContainers(List.of(container)));
                 continue;
             }
             findings.addAll(otherFamily(container));
-            if ((hasIpv6 || hasAddress) && bindsIpv6(container) && !(ipv6Nat && routesIpv6(networks))) {
+            if ((hasIpv6 || hasIpv6Address(container)) && bindsIpv6(container) && !(ipv6Nat && routesIpv6(networks))) {
                 relayed.add(name);
             }
         }
@@ -99,6 +94,21 @@ final class FirewallReview {
                                     + "; an allow list such as 172.16.0.0/12 in the app admits them all, so filter them with ip6tables"));
         }
         return findings;
+    }
+
+    /** Checks containers that do not become tasks. */
+    List<Finding> ofContainers(List<JsonView> containers) {
+        return containers.stream()
+                .filter(container -> hasIpv6Address(container) && !allowsIpv6Nat() && bindsIpv6(container))
+                .map(container -> warning("the host's input rules no longer apply to the IPv6 clients of "
+                        + DockerSnapshot.name(container)
+                        + ", which Docker has proxied; filter them in the ip6tables chain DOCKER-USER"))
+                .toList();
+    }
+
+    private static boolean hasIpv6Address(JsonView container) {
+        return container.members("NetworkSettings", "Networks").values().stream()
+                .anyMatch(endpoint -> !endpoint.text("GlobalIPv6Address").isEmpty());
     }
 
     /** A task's default route leads through the first of its networks that is neither an overlay nor internal. */

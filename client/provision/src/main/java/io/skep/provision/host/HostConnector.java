@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostConnector {
     private static final String RUNS_DOCKER = """
             ! systemctl --quiet is-active skepd 2>/dev/null || exit 0
+            [ ! -e /etc/systemd/system/docker.service.d/zz-skep-standin.conf ] || exit 0
             ! systemctl --quiet is-active docker.service docker.socket 2>/dev/null || echo docker
             """;
 

@@ -48,9 +48,27 @@ remove_guard() {
   done
 }
 
+# Removes what an adoption has put in Docker's place: the stand-in for its service, and the mounts over its directories.
+remove_stand_ins() {
+  if [ -e "$units/docker.service.d/zz-skep-standin.conf" ]; then
+    ! grep -qs "^# Skep's stand-in" "$units/docker.service" || rm "$units/docker.service"
+    rm -f "$units/docker.service.d/zz-skep-standin.conf" "$units/skepd.service.wants/docker.service"
+    systemctl daemon-reload || true
+    systemctl stop docker.service 2>/dev/null || true
+  fi
+  paths=${ROOT:-}/var/lib/skep/adoption/docker-paths.json
+  [ -e "$paths" ] || return 0
+  systemctl stop skep-docker-paths.path 2>/dev/null || true
+  rm -f "$units"/skep-docker-paths.* "$units"/multi-user.target.wants/skep-docker-paths.*
+  covered=$(sed 's/.*"Docker":"\([^"]*\)".*/\1/' "$paths")
+  umount --lazy "$covered/volumes" "$covered/containers" /run/skep-docker 2>/dev/null || true
+  rm "$paths"
+}
+
 # Replaces the guard that ends with Skep by one that stays, if Docker would start containers on outdated data.
 hold_docker() {
   units=${ROOT:-}/etc/systemd/system
+  remove_stand_ins
   if has_replaced_docker && has_old_containers; then
     for unit in docker.socket docker.service snap.docker.dockerd.service; do
       [ "${unit#snap.}" = "$unit" ] || [ -e "$units/$unit" ] || continue

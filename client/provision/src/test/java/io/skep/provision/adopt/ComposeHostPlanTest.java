@@ -70,7 +70,7 @@ class ComposeHostPlanTest {
         var ticket = new NodeAdmission.Ticket("cluster", "elm", "192.0.2.7", "10.0.0.0/8", List.of("oak"));
         List<AppProbe> ports = AppPorts.of(host(), "192.0.2.7", "");
         ComposeJournal journal = ComposeJournal.begin("lab", Role.MANAGER)
-                .switching(new ComposeHostPlan(host(), List.of(), Map.of()), ticket, ports);
+                .switching(new ComposeHostPlan(host(), List.of(), Map.of()), ticket, ports, List.of());
         assertThat(journal.ticket()).isEqualTo(ticket);
         assertThat(journal.ports()).isEqualTo(ports);
         assertThat(journal.json().toString()).contains("hunter2");

@@ -1,7 +1,6 @@
 package io.skep.daemon.adopt;
 
 import io.skep.linux.AtomicFiles;
-import io.skep.linux.DiskSync;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +8,6 @@ import java.nio.file.Path;
 /** A systemd service that runs a step at boot while a switch of engines is unfinished, and a notice at login. */
 final class BootRecovery {
     private static final Path UNIT = Path.of("/etc/systemd/system/skep-adoption.service");
-    private static final Path LINK = Path.of("/etc/systemd/system/multi-user.target.wants/skep-adoption.service");
     private static final Path NOTICE = Path.of("/run/motd.d/skep-adoption");
 
     private BootRecovery() {}
@@ -28,11 +26,7 @@ final class BootRecovery {
                 ExecStart=/usr/bin/skepd adopt %s
                 StandardOutput=journal+console
                 """.formatted(dataRoot, step));
-        if (!Files.isSymbolicLink(LINK)) {
-            Files.createDirectories(DataMove.parent(LINK));
-            Files.createSymbolicLink(LINK, UNIT);
-        }
-        DiskSync.directory(DataMove.parent(LINK));
+        EngineUnits.link(UNIT, "multi-user.target");
         announce(notice);
     }
 
@@ -46,7 +40,7 @@ final class BootRecovery {
     }
 
     static void disarm() throws IOException {
-        AtomicFiles.delete(LINK);
+        EngineUnits.unlink(UNIT, "multi-user.target");
         AtomicFiles.delete(UNIT);
         AtomicFiles.delete(NOTICE);
     }

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -32,15 +33,23 @@ final class ChangedContainers {
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(30);
     private static final String ASIDE = "-before-skep";
 
+    private final PlainContainers plain;
     private final DockerSnapshot docker;
+    private final Instant switched;
     private final Path directory;
     private final Consumer<Finding> report;
 
     /** Lists their names, once their files are saved. */
     private final Path record;
 
-    ChangedContainers(DockerSnapshot docker, Path directory, Consumer<Finding> report) {
-        this.docker = docker;
+    /**
+     * @param plain the containers that Skep has got as such
+     * @param switched when Docker's had stopped
+     */
+    ChangedContainers(PlainContainers plain, Instant switched, Path directory, Consumer<Finding> report) {
+        this.switched = switched;
+        this.plain = plain;
+        this.docker = plain.source();
         this.directory = directory;
         this.report = report;
         this.record = directory.resolve("names");
@@ -48,7 +57,7 @@ final class ChangedContainers {
 
     /** Stops Skep's plain containers, and saves the files. A daemon that does not work must not prevent the undo. */
     void save(Path socket) throws InterruptedException {
-        PlainContainers plain = new PlainContainers(docker);
+
         if (plain.all().isEmpty() || Files.exists(record)) {
             return;
         }
@@ -68,7 +77,7 @@ final class ChangedContainers {
                 }
             }
             if (!names.isEmpty()) {
-                new PlainContainerCopy(api, select(names), directory).save();
+                new PlainContainerCopy(api, select(names), directory, PlainContainerCopy.Continuity.LOG).save();
                 AtomicFiles.write(record, String.join("\n", names).getBytes(StandardCharsets.UTF_8));
             }
         } catch (IOException | UncheckedIOException e) {
@@ -78,7 +87,7 @@ final class ChangedContainers {
         }
     }
 
-    private static boolean hasWritten(JsonView copy) throws IOException {
+    private boolean hasWritten(JsonView copy) throws IOException {
         String upper = copy.text("GraphDriver", "Data", "UpperDir");
         if (copy.text("State", "Status").equals("created")) {
             return false;
@@ -86,7 +95,8 @@ final class ChangedContainers {
             return true;
         }
         Path root = Path.of(upper);
-        Instant created = Instant.parse(copy.text("Created"));
+        // A copy may show the time of creation of its original.
+        Instant created = Collections.max(List.of(Instant.parse(copy.text("Created")), switched));
         // The engine creates empty files as mount points.
         try (Stream<Path> files = Files.find(
                 root,
@@ -119,7 +129,9 @@ final class ChangedContainers {
                             "POST", path(original) + "/rename?name=" + DockerSnapshot.name(original) + ASIDE));
                 }
             }
-            new PlainContainerCopy(api, new PlainContainers(docker, originals), directory).create(Map.of(), report);
+            new PlainContainerCopy(
+                            api, new PlainContainers(docker, originals), directory, PlainContainerCopy.Continuity.LOG)
+                    .create(Map.of(), report);
         } catch (IOException e) {
             warn(e.getMessage() + "; the stopped originals are named NAME" + ASIDE + ", and their newer files are in "
                     + directory);

@@ -7,12 +7,14 @@ import static io.skep.apitypes.finding.AdoptionFindings.warning;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
-import io.skep.common.adopt.MovedVolume;
+import io.skep.common.adopt.AdoptionRequest;
 import io.skep.common.json.JsonView;
 import io.skep.common.text.ByteSizes;
 import io.skep.engine.volume.Volumes;
 import io.skep.http.DockerSnapshot;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -54,8 +56,9 @@ final class ComposeHostCheck {
         }
     }
 
-    void run(List<MovedVolume> handovers, List<String> managedPlugins) throws IOException {
-        Map<String, AdoptedVolume> planned = AdoptedVolume.plan(docker, handovers, dataRoot.resolve("engine/volumes"));
+    void run(AdoptionRequest request, List<String> managedPlugins) throws IOException {
+        Map<String, AdoptedVolume> planned =
+                AdoptedVolume.plan(docker, request.volumes(), dataRoot.resolve("engine/volumes"));
         long copiedBytes = 0;
         for (JsonView volume : docker.volumes()) {
             AdoptedVolume adopted = planned.get(volume.text("Name"));
@@ -65,11 +68,15 @@ final class ComposeHostCheck {
                 copiedBytes += checkVolume(volume, adopted);
             }
         }
+        String obstacle = DockerPaths.obstacle(Path.of(docker.root()), dataRoot, planned);
         if (planned.values().stream().anyMatch(AdoptedVolume::moves)) {
             report.accept(warning(
                     FindingCode.ADOPTION_VOLUME_DIFFERS,
                     "volumes move from " + docker.root() + "/volumes to " + dataRoot.resolve("engine/volumes")
-                            + "; change any backup job that reads the old path"));
+                            + describeOldPath(
+                                    obstacle,
+                                    request.keepsCompose()
+                                            || planned.values().stream().anyMatch(AdoptedVolume::linked))));
         }
         Path root = DataMove.existing(Path.of(docker.root()));
         List<String> inside = Stream.concat(
@@ -84,10 +91,57 @@ final class ComposeHostCheck {
                             + String.join(", ", inside)));
         }
         for (JsonView container : docker.containers()) {
-            checkContainer(container);
-            checkPlacement(container, planned);
+            checkGpus(container);
+            if (!obstacle.isEmpty() || !request.keepsCompose()) {
+                checkBinds(container, obstacle.isEmpty());
+            }
+            checkContainer(container, request.keepsCompose());
+            if (!request.keepsCompose()) {
+                checkPlacement(container, planned);
+            }
         }
         checkSpace(copiedBytes);
+    }
+
+    private static String describeOldPath(String obstacle, boolean writable) {
+        if (!obstacle.isEmpty()) {
+            return "; change any backup job that reads the old path, which cannot show them because " + obstacle;
+        }
+        return writable
+                ? "; the old path shows the same files, so delete nothing there while Docker is installed"
+                : "; the old path shows them read-only";
+    }
+
+    /** Skep passes GPUs only by CDI. */
+    private void checkGpus(JsonView container) throws IOException {
+        boolean wanted = container.text("HostConfig", "Runtime").equals("nvidia")
+                || container.list("HostConfig", "DeviceRequests").stream()
+                        .anyMatch(request -> request.text("Driver").equals("nvidia")
+                                || request.list("Capabilities").stream()
+                                        .anyMatch(all -> all.strings().contains("gpu")));
+        if (wanted && DockerSnapshot.isRunning(container) && !hasGpuSpec()) {
+            add(
+                    container,
+                    blocker(
+                            FindingCode.ADOPTION_CONTAINER_UNSUPPORTED,
+                            "container " + DockerSnapshot.name(container)
+                                    + " uses a GPU, but the host has no CDI spec for one; create it with: nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml"));
+        }
+    }
+
+    private static boolean hasGpuSpec() throws IOException {
+        for (Path directory : List.of(Path.of("/etc/cdi"), Path.of("/var/run/cdi"))) {
+            if (Files.isDirectory(directory)) {
+                try (DirectoryStream<Path> specs = Files.newDirectoryStream(directory, "*.{json,yaml}")) {
+                    for (Path spec : specs) {
+                        if (Files.readString(spec, StandardCharsets.ISO_8859_1).contains("/gpu")) {
+                            return true;
+                        }
+                    }
+                }
+            }
+        }
+        return false;
     }
 
     private List<JsonView> users(JsonView volume) {
@@ -178,11 +232,15 @@ final class ComposeHostCheck {
         return 0;
     }
 
-    private void checkContainer(JsonView container) throws IOException {
+    /** @param shown whether Docker's paths will show Skep's volumes and logs */
+    private void checkBinds(JsonView container, boolean shown) throws IOException {
         String name = "container " + DockerSnapshot.name(container);
         Path root = DataMove.existing(Path.of(docker.root()));
         Path volumes = DataMove.existing(root.resolve("volumes"));
         for (Path path : AdoptedVolume.boundPaths(docker, container)) {
+            if (shown && List.of(root, volumes, root.resolve("containers")).contains(path)) {
+                continue;
+            }
             if (volumes.equals(path.getParent()) && Files.exists(path.resolve("_data"))) {
                 add(
                         container,
@@ -213,6 +271,10 @@ final class ComposeHostCheck {
                                 name + " keeps using " + path + "; do not delete Docker's directory"));
             }
         }
+    }
+
+    private void checkContainer(JsonView container, boolean keepsFiles) {
+        String name = "container " + DockerSnapshot.name(container);
         if (!docker.image(container.text("Image")).has("Id")) {
             add(
                     container,
@@ -223,6 +285,7 @@ final class ComposeHostCheck {
         for (JsonView used : usage.list("Containers")) {
             if (used.text("Id").equals(container.text("Id"))
                     && used.number("SizeRw") >= NOTABLE_WRITES_BYTES
+                    && !keepsFiles
                     && !DockerSnapshot.project(container).isEmpty()) {
                 add(
                         container,

@@ -42,6 +42,10 @@ public final class ComposeHostSteps {
             }
             case "compose-logins" -> output.accept(JsonText.compact(new HostLogins(_ -> {}).readAll()));
             case "compose-check-undo" -> adoption.requireUndoable();
+            // systemd runs these three, also while another step has the lock.
+            case "compose-suspend" -> DockerStandIn.suspend(records);
+            case "compose-resume" -> DockerStandIn.resume(records, report);
+            case "compose-paths" -> DockerPaths.refresh(records);
             case "return-check" -> back.check(ReturnRequest.read(request));
             default -> change(step, request);
         }

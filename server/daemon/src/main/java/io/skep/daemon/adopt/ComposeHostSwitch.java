@@ -13,6 +13,7 @@ import io.skep.common.label.StackLabels;
 import io.skep.config.Configuration;
 import io.skep.http.BridgeNetworks;
 import io.skep.http.DockerSnapshot;
+import io.skep.http.PlainContainers;
 import io.skep.linux.AtomicFiles;
 import io.skep.linux.DiskSync;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,6 +39,8 @@ final class ComposeHostSwitch {
     private static final String PLAN = "switch.json";
     private static final String ORIGINAL_SETTINGS = "original-daemon.json";
     private static final String STOPPED = "containers-stopped";
+    private static final String CREATED = "containers-created";
+    private static final String STARTED = "containers-started";
     private static final String FINISHED = "switch-finished";
     private static final Path MOUNT_DROP_IN = Path.of("/etc/systemd/system/skepd.service.d/adopted-data-root.conf");
     private static final String UNFINISHED = "the adoption of this host is unfinished, and apps may be down; run"
@@ -93,9 +97,15 @@ final class ComposeHostSwitch {
         if (records.has(DockerReturn.PLAN)) {
             report.accept(blocker(FindingCode.ADOPTION_HOST_UNSUPPORTED, DockerReturn.UNFINISHED));
         }
-        new ComposeHostCheck(docker, LocalApi.get("/system/df"), dataRoot, report).run(request.volumes(), plugins);
-        PlainContainerCopy.check(LocalApi.client(), docker, report);
-        for (String unit : OwnerUnits.find()) {
+        new ComposeHostCheck(docker, LocalApi.get("/system/df"), dataRoot, report).run(request, plugins);
+        PlainContainerCopy.check(
+                LocalApi.client(),
+                carried(
+                        docker,
+                        request.keepsCompose(),
+                        OwnerUnits.transientContainers(OwnerUnits.findActive(), docker)),
+                report);
+        for (String unit : request.keepsCompose() ? List.<String>of() : OwnerUnits.find()) {
             report.accept(warning(
                     FindingCode.ADOPTION_HOST_DIFFERS,
                     unit
@@ -143,7 +153,10 @@ final class ComposeHostSwitch {
                     running.images(), records.read(AdoptionRecords.IMAGES).texts());
             for (Map.Entry<String, String> failure : copy.copy(images(docker)).entrySet()) {
                 if (isUsed(docker, failure.getKey())) {
-                    throw new IOException(failure.getValue());
+                    String source = copy.replace(
+                            docker, failure.getKey(), new HostLogins(_ -> {}).readAll(), failure.getValue());
+                    report.accept(warning(FindingCode.ADOPTION_HOST_DIFFERS, failure.getValue() + "; " + source));
+                    continue;
                 }
                 report.accept(
                         warning(FindingCode.ADOPTION_HOST_DIFFERS, failure.getValue() + "; no container uses it"));
@@ -178,10 +191,35 @@ final class ComposeHostSwitch {
             records.enter(AdoptionStage.CONVERTED);
         }
         EngineUnits.startSkep();
-        if (!records.has(FINISHED)
-                && LocalApi.get("/info").text("Swarm", "LocalNodeState").equals("inactive")) {
+        if (records.has(FINISHED)) {
+            return;
+        }
+        if (keepsCompose(records)) {
+            startProjects();
+        } else if (LocalApi.get("/info").text("Swarm", "LocalNodeState").equals("inactive")) {
             BridgeNetworks.reserveSubnets(LocalApi.client(), snapshot());
         }
+    }
+
+    static boolean keepsCompose(AdoptionRecords records) throws IOException {
+        return records.read(PLAN).flag("KeepsCompose");
+    }
+
+    /** The apps do not wait for the cluster. */
+    private void startProjects() throws IOException, InterruptedException {
+        DockerSnapshot docker = snapshot();
+        if (!records.has(CREATED)) {
+            new KeptNetworks(docker).create(LocalApi.client());
+            createContainers();
+            records.mark(CREATED);
+        }
+        if (!records.has(STARTED)) {
+            new HostContainers(LocalApi.SOCKET, docker, carried().all()).start(report);
+            records.mark(STARTED);
+        }
+        DockerStandIn.install();
+        OwnerUnits.release();
+        OwnerUnits.start(records.read(PLAN).strings("Units"));
     }
 
     private void plan(AdoptionRequest request) throws IOException, InterruptedException {
@@ -195,25 +233,36 @@ final class ComposeHostSwitch {
                     "Docker's containers have changed since the plan; nothing was stopped, so run the command again");
         }
         Path dataRoot = configuration().dataRoot();
-        Collection<AdoptedVolume> volumes = AdoptedVolume.plan(
-                        docker, request.volumes(), dataRoot.resolve("engine/volumes"))
-                .values();
+        Map<String, AdoptedVolume> planned =
+                AdoptedVolume.plan(docker, request.volumes(), dataRoot.resolve("engine/volumes"));
+        Collection<AdoptedVolume> volumes = planned.values();
         for (AdoptedVolume volume : volumes) {
             Path home = DataMove.parent(volume.data().target());
             if (Files.exists(home)) {
                 throw new IOException("Skep has a volume " + volume.name() + " already; move " + home + " away");
             }
         }
-        records.delete(STOPPED, FINISHED);
+        records.delete(STOPPED, CREATED, STARTED, FINISHED);
         AtomicFiles.deleteTree(containerFiles(dataRoot));
         records.write(AdoptionRecords.SNAPSHOT, docker.toBytes());
-        plainContainers().save();
+        List<String> units = request.keepsCompose() ? OwnerUnits.findActive() : OwnerUnits.find();
         records.writeJson(
                 PLAN,
                 Map.of(
-                        "Volumes", volumes.stream().map(AdoptedVolume::json).toList(),
-                        "Units", OwnerUnits.find(),
-                        "SharesCluster", request.sharesCluster()));
+                        "Volumes",
+                        volumes.stream().map(AdoptedVolume::json).toList(),
+                        "Units",
+                        units,
+                        "SharesCluster",
+                        request.sharesCluster(),
+                        "KeepsCompose",
+                        request.keepsCompose(),
+                        "OfUnits",
+                        OwnerUnits.transientContainers(units, docker),
+                        "ShowsPaths",
+                        DockerPaths.obstacle(Path.of(docker.root()), dataRoot, planned)
+                                .isEmpty()));
+        plainContainers().save();
         if (!dataRoot.equals(DockerSettings.DEFAULT_DATA_ROOT)) {
             // Without its disk, skepd would start on an empty directory.
             EngineUnits.write(MOUNT_DROP_IN, "[Unit]\nRequiresMountsFor=\"" + dataRoot + "\"\n");
@@ -222,7 +271,8 @@ final class ComposeHostSwitch {
 
     private void convert() throws IOException, InterruptedException {
         DockerSnapshot docker = snapshot();
-        if (!records.has(STOPPED) || EngineUnits.isActive("docker.service")) {
+        DockerPaths.remove(records);
+        if (!records.has(STOPPED) || EngineUnits.runsDocker()) {
             OwnerUnits.hold(records.read(PLAN).strings("Units"));
             HostCommand.run("systemctl", "start", "docker.service");
             new HostContainers(LocalApi.SOCKET, docker).stop();
@@ -238,24 +288,37 @@ final class ComposeHostSwitch {
         Set<String> bridges = new TreeSet<>(host.bridges());
         bridges.addAll(host.unusedNamedBridges());
         DockerNetworkCleanup.run(bridges);
+        Set<String> unused = new HashSet<>();
         engine.use(configuration(), running -> {
             for (AdoptedVolume volume : volumes()) {
                 running.volumes().create(volume.request());
                 volume.take();
             }
             DiskSync.directory(running.volumesDirectory());
+            if (keepsCompose(records)) {
+                running.networks().renameDefaultBridge("docker0").ifPresent(unused::add);
+            }
         });
+        DockerNetworkCleanup.removeBridges(unused);
+        if (records.read(PLAN).flag("ShowsPaths")) {
+            new DockerPaths(
+                            Path.of(docker.root()),
+                            configuration().dataRoot().resolve("engine"),
+                            keepsCompose(records) || volumes().stream().anyMatch(AdoptedVolume::linked))
+                    .install(records);
+        }
     }
 
-    /** Creates the containers outside projects under Skep, once their networks exist. */
+    /** Creates the containers that do not become tasks under Skep, once their networks exist. */
     void createContainers() throws IOException, InterruptedException {
         requireConverted();
         plainContainers().create(records.read(AdoptionRecords.IMAGES).texts(), report);
     }
 
     /** Ends the time in which Docker's old containers may be started again. */
-    void finish() throws IOException {
+    void finish() throws IOException, InterruptedException {
         requireConverted();
+        DockerPaths.watch(records);
         records.mark(FINISHED);
         BootRecovery.disarm();
         AtomicFiles.deleteTree(containerFiles(configuration().dataRoot()));
@@ -288,7 +351,7 @@ final class ComposeHostSwitch {
     /** Deletes the records of an adoption, once Docker has the host again. */
     static void forget(AdoptionRecords records) throws IOException {
         records.enter(AdoptionStage.NONE);
-        records.delete(PLAN, STOPPED, FINISHED, ORIGINAL_SETTINGS, AdoptionRecords.SNAPSHOT);
+        records.delete(PLAN, STOPPED, CREATED, STARTED, FINISHED, ORIGINAL_SETTINGS, AdoptionRecords.SNAPSHOT);
         AtomicFiles.delete(MOUNT_DROP_IN);
     }
 
@@ -313,9 +376,11 @@ final class ComposeHostSwitch {
                     records.read(AdoptionRecords.IMAGES).texts().values();
             Set<String> projects = snapshot().projects().keySet();
             for (JsonView container : skepContainers()) {
-                String stack = container.text("Labels", StackLabels.NAMESPACE);
-                if (projects.contains(stack) && !adopted.contains(container.text("ImageID"))) {
-                    throw new IOException("stack " + stack + " has run another image since the adoption" + advice);
+                String app = container.text(
+                        "Labels", keepsCompose(records) ? DockerSnapshot.PROJECT_LABEL : StackLabels.NAMESPACE);
+                if (projects.contains(app) && !adopted.contains(container.text("ImageID"))) {
+                    throw new IOException((keepsCompose(records) ? "project " : "stack ") + app
+                            + " has run another image since the adoption" + advice);
                 }
             }
         }
@@ -336,11 +401,20 @@ final class ComposeHostSwitch {
         Configuration configuration = configuration();
         DockerSnapshot docker = snapshot();
         ChangedContainers changed = new ChangedContainers(
-                docker, configuration.dataRoot().resolve("container-files-" + records.timeOf(PLAN)), report);
+                carried(),
+                Files.getLastModifiedTime(records.path(PLAN)).toInstant(),
+                configuration.dataRoot().resolve("container-files-" + records.timeOf(PLAN)),
+                report);
+        List<String> units = records.read(PLAN).strings("Units");
+        if (DockerStandIn.isInstalled()) {
+            OwnerUnits.hold(units);
+            DockerStandIn.remove(records);
+        }
         if (records.has(STOPPED) && DataMove.hasEntries(configuration.dataRoot().resolve("engine/containers"))) {
             changed.save(LocalApi.skepSocket());
         }
         EngineUnits.stopSkep();
+        DockerPaths.remove(records);
         if (records.has(STOPPED)) {
             for (AdoptedVolume volume : volumes()) {
                 volume.giveBack();
@@ -362,8 +436,15 @@ final class ComposeHostSwitch {
         }
         EngineUnits.startDocker();
         changed.replace(LocalApi.client());
-        new HostContainers(LocalApi.SOCKET, docker).restore(report);
+        new HostContainers(
+                        LocalApi.SOCKET,
+                        docker,
+                        keepsCompose(records) ? carried().all() : docker.containers())
+                .restore(report);
         OwnerUnits.release();
+        if (keepsCompose(records)) {
+            OwnerUnits.start(units);
+        }
         AtomicFiles.deleteTree(containerFiles(configuration.dataRoot()));
     }
 
@@ -390,6 +471,9 @@ final class ComposeHostSwitch {
 
     /** Returns whether Skep has run an app here, or other hosts may count on this one. */
     private boolean isInUse() throws IOException {
+        if (keepsCompose(records)) {
+            return records.has(CREATED);
+        }
         Path dataRoot = configuration().dataRoot();
         DockerSnapshot docker = snapshot();
         // The containers outside projects are created before any app starts.
@@ -409,7 +493,21 @@ final class ComposeHostSwitch {
 
     private PlainContainerCopy plainContainers() throws IOException {
         return new PlainContainerCopy(
-                LocalApi.client(), snapshot(), containerFiles(configuration().dataRoot()));
+                LocalApi.client(),
+                carried(),
+                containerFiles(configuration().dataRoot()),
+                keepsCompose(records) ? PlainContainerCopy.Continuity.IDENTITY : PlainContainerCopy.Continuity.NONE);
+    }
+
+    private PlainContainers carried() throws IOException {
+        return carried(snapshot(), keepsCompose(records), records.read(PLAN).strings("OfUnits"));
+    }
+
+    /** Returns the containers that Skep gets as containers. */
+    private static PlainContainers carried(DockerSnapshot docker, boolean keepsCompose, List<String> ofUnits) {
+        return keepsCompose
+                ? PlainContainers.withProjects(docker, container -> !ofUnits.contains(container.text("Id")))
+                : new PlainContainers(docker);
     }
 
     private DockerSnapshot snapshot() throws IOException {

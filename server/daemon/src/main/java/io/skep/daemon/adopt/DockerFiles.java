@@ -54,15 +54,19 @@ record DockerFiles(Path root) {
         return Files.exists(Path.of("/run/docker/unmount-on-shutdown"));
     }
 
-    Path volumeData(String name) {
-        return root.resolve("volumes", name, "_data");
+    Path volumeData(String name) throws IOException {
+        return DockerPaths.uncovered(root).resolve("volumes", name, "_data");
+    }
+
+    private Path containerDirectory() throws IOException {
+        return DockerPaths.uncovered(root).resolve("containers");
     }
 
     /** Returns the stored records of the containers, which have the fields ID, Name, Config and MountPoints. */
     List<JsonView> containers() throws IOException {
         List<JsonView> containers = new ArrayList<>();
-        if (Files.isDirectory(root.resolve("containers"))) {
-            try (DirectoryStream<Path> directories = Files.newDirectoryStream(root.resolve("containers"))) {
+        if (Files.isDirectory(containerDirectory())) {
+            try (DirectoryStream<Path> directories = Files.newDirectoryStream(containerDirectory())) {
                 for (Path directory : directories) {
                     JsonView container = read(directory.resolve("config.v2.json"));
                     if (container.has("ID")) {
@@ -101,8 +105,8 @@ record DockerFiles(Path root) {
         }
     }
 
-    private Path hostConfig(String id) {
-        return root.resolve("containers", id, "hostconfig.json");
+    private Path hostConfig(String id) throws IOException {
+        return containerDirectory().resolve(id, "hostconfig.json");
     }
 
     /** Keeps Docker from running the services of its former swarm. */

@@ -6,8 +6,10 @@ import io.skep.http.ApiClient;
 import io.skep.http.ApiRequest;
 import io.skep.http.DockerSnapshot;
 import io.skep.http.EngineConnection;
+import io.skep.http.JsonText;
 import io.skep.image.ImageProgress;
 import io.skep.image.Images;
+import io.skep.image.oci.Reference;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -86,8 +88,88 @@ final class DockerImageCopy {
         return failures;
     }
 
+    /**
+     * Gets an image that Docker cannot export: its containerd store omits a layer that it has in another compression.
+     *
+     * @param logins the header {@code X-Registry-Auth} by registry
+     * @return where it came from, as a clause
+     */
+    String replace(DockerSnapshot docker, String id, Map<String, String> logins, String failure)
+            throws IOException, InterruptedException {
+        JsonView image = docker.image(id);
+        for (String digest : image.strings("RepoDigests")) {
+            try {
+                images.distribution()
+                        .pull(
+                                digest,
+                                "",
+                                logins.getOrDefault(Reference.parse(digest).domain(), ""),
+                                _ -> {});
+                ids.put(id, images.queries().inspect(digest, "", false).getId());
+                names(image).forEach(name -> addName(name, id));
+                return "it was pulled again by its digest";
+            } catch (EngineException _) {
+                // A built image has a digest that no registry knows.
+            }
+        }
+        JsonView container = docker.containers().stream()
+                .filter(each -> each.text("Image").equals(id))
+                .findFirst()
+                .orElseThrow();
+        try {
+            importFiles(container, instructions(image.at("Config")));
+        } catch (IOException | EngineException e) {
+            throw new IOException(failure, e);
+        }
+        image.strings("RepoTags").forEach(name -> addName(name, id));
+        return "one was made of the files of container " + DockerSnapshot.name(container)
+                + ", so pull or build it again afterwards";
+    }
+
+    /** Returns the Dockerfile instructions that give an image these settings. */
+    static List<String> instructions(JsonView config) {
+        List<String> lines = new ArrayList<>();
+        for (String variable : config.strings("Env")) {
+            String[] parts = variable.split("=", 2);
+            lines.add("ENV " + parts[0] + "=\"" + (parts.length > 1 ? parts[1] : "").replaceAll("[\"$\\\\]", "\\\\$0")
+                    + "\"");
+        }
+        new TreeMap<>(Map.of(
+                        "ENTRYPOINT",
+                        config.strings("Entrypoint"),
+                        "CMD",
+                        config.strings("Cmd"),
+                        "VOLUME",
+                        List.copyOf(config.fields("Volumes").keySet())))
+                .reversed()
+                .forEach((instruction, words) -> {
+                    if (!words.isEmpty()) {
+                        lines.add(instruction + " " + JsonText.compact(words));
+                    }
+                });
+        Map.of(
+                        "USER",
+                        config.text("User"),
+                        "WORKDIR",
+                        config.text("WorkingDir"),
+                        "STOPSIGNAL",
+                        config.text("StopSignal"),
+                        "EXPOSE",
+                        String.join(" ", config.fields("ExposedPorts").keySet()))
+                .forEach((instruction, value) -> {
+                    if (!value.isEmpty()) {
+                        lines.add(instruction + " " + value);
+                    }
+                });
+        return lines;
+    }
+
     /** Makes an image of a container's files. Docker's containerd store drops an image in use when it is rebuilt. */
     void importFiles(JsonView container) throws IOException, InterruptedException {
+        importFiles(container, List.of());
+    }
+
+    private void importFiles(JsonView container, List<String> changes) throws IOException, InterruptedException {
         if (has(container.text("Image"))) {
             return;
         }
@@ -99,7 +181,7 @@ final class DockerImageCopy {
             ids.put(
                     container.text("Image"),
                     images.importFiles(
-                            files, "", "", "", List.of(), "Files of container " + DockerSnapshot.name(container)));
+                            files, "", "", "", changes, "Files of container " + DockerSnapshot.name(container)));
         }
     }
 

@@ -30,20 +30,24 @@ final class DockerNetworkCleanup {
                 }
             }
         }
-        for (String line : HostCommand.run("ip", "-brief", "link", "show", "type", "bridge")
-                .lines()
-                .toList()) {
-            String name = line.split(" ", 2)[0];
-            if (bridges.contains(name)) {
-                HostCommand.run("ip", "link", "delete", "dev", name);
-            }
-        }
+        removeBridges(bridges);
         for (String tool : List.of("iptables", "ip6tables")) {
             if (SearchPath.find(tool + "-save").isPresent()) {
                 String changes = removals(HostCommand.run(tool + "-save"), bridges);
                 if (!changes.isEmpty()) {
                     HostCommand.run(List.of(tool + "-restore", "--noflush"), changes);
                 }
+            }
+        }
+    }
+
+    static void removeBridges(Set<String> bridges) throws IOException, InterruptedException {
+        for (String line : HostCommand.run("ip", "-brief", "link", "show", "type", "bridge")
+                .lines()
+                .toList()) {
+            String name = line.split(" ", 2)[0];
+            if (bridges.contains(name)) {
+                HostCommand.run("ip", "link", "delete", "dev", name);
             }
         }
     }

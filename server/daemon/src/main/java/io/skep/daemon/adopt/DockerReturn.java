@@ -73,7 +73,7 @@ final class DockerReturn {
             new DockerReturnCheck(request, skep, DockerFiles.find(), records)
                     .run()
                     .forEach(report);
-            PlainContainerCopy.check(LocalApi.client(LocalApi.skepSocket()), skep, report);
+            PlainContainerCopy.check(LocalApi.client(LocalApi.skepSocket()), new PlainContainers(skep), report);
         }
     }
 
@@ -130,21 +130,31 @@ final class DockerReturn {
         records.delete(SAVED, STOPPED, IMAGES, MOVED, DONE);
         AtomicFiles.deleteTree(ComposeHostSwitch.containerFiles(dataRoot()));
         records.write(SNAPSHOT, skep.toBytes());
+        List<String> units = DockerStandIn.isInstalled() ? OwnerUnits.findActive() : List.of();
         records.writeJson(
                 PLAN,
                 Map.of(
-                        "Request", new ReturnRequest(request.volumes(), tags, request.projects()).json(),
+                        "Request",
+                        new ReturnRequest(request.volumes(), tags, request.projects()).json(),
+                        "Units",
+                        units,
+                        "OfUnits",
+                        OwnerUnits.transientContainers(units, skep),
                         "Replaced",
-                                check.replacedContainers().stream()
-                                        .map(container -> container.text("ID"))
-                                        .toList()));
+                        check.replacedContainers().stream()
+                                .map(container -> container.text("ID"))
+                                .toList()));
     }
 
     private void resume() throws IOException, InterruptedException {
         BootRecovery.arm("return-recover", UNFINISHED, dataRoot());
         if (!records.has(SAVED)) {
             HostCommand.run("systemctl", "start", "skepd.service");
-            new HostContainers(LocalApi.skepSocket(), snapshot()).stop();
+            OwnerUnits.hold(records.read(PLAN).strings("Units"));
+                        new HostContainers(LocalApi.skepSocket(), snapshot()).stop();
+            // Only now: a unit that stops takes its container's anonymous volumes with it, unless they are held.
+            DockerStandIn.remove(records);
+
             containerCopy(LocalApi.client(LocalApi.skepSocket())).save();
             records.mark(SAVED);
         }
@@ -175,6 +185,7 @@ final class DockerReturn {
     }
 
     private void stopSkep() throws IOException, InterruptedException {
+        DockerPaths.remove(records);
         // Disabling Skep ends the guard of a host that was never adopted.
         if (!EngineUnits.isActive("docker.service")) {
             DockerFiles files = DockerFiles.find();
@@ -306,6 +317,11 @@ final class DockerReturn {
 
     private void createContainers() throws IOException, InterruptedException {
         PlainContainers containers = containers();
+        if (ComposeHostSwitch.keepsCompose(records)) {
+            new KeptNetworks(new DockerSnapshot(records.read(AdoptionRecords.SNAPSHOT)))
+                    .removeOutdated(docker, containers.source());
+            BridgeNetworks.restore(docker, containers.source().localNetworks());
+        }
         BridgeNetworks.restore(
                 docker,
                 containers.all().stream()
@@ -327,6 +343,7 @@ final class DockerReturn {
         containers().start(docker).forEach(failure -> report.accept(warning(FindingCode.LEAVE_DIFFERS, failure)));
         loadOtherImages();
         OwnerUnits.release();
+        OwnerUnits.start(records.read(PLAN).strings("Units"));
         AtomicFiles.deleteTree(ComposeHostSwitch.containerFiles(dataRoot()));
         BootRecovery.disarm();
         records.delete(PLAN, SNAPSHOT, SAVED, STOPPED, IMAGES, MOVED);
@@ -382,11 +399,17 @@ final class DockerReturn {
 
     private PlainContainers containers() throws IOException {
         DockerSnapshot skep = snapshot();
-        return new PlainContainers(skep, skep.containers());
+        List<String> ofUnits = records.read(PLAN).strings("OfUnits");
+        return new PlainContainers(
+                skep,
+                skep.containers().stream()
+                        .filter(container -> !ofUnits.contains(container.text("Id")))
+                        .toList());
     }
 
     private PlainContainerCopy containerCopy(ApiClient api) throws IOException {
-        return new PlainContainerCopy(api, containers(), ComposeHostSwitch.containerFiles(dataRoot()));
+        return new PlainContainerCopy(
+                api, containers(), ComposeHostSwitch.containerFiles(dataRoot()), PlainContainerCopy.Continuity.LOG);
     }
 
     private RetiredState retired() throws IOException {

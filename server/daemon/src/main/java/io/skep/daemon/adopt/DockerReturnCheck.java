@@ -14,6 +14,7 @@ import io.skep.engine.volume.Volumes;
 import io.skep.http.DockerSnapshot;
 import io.skep.linux.SearchPath;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,10 +22,15 @@ import java.util.Collection;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Compares what a host hands back with what its Docker still has. */
 final class DockerReturnCheck {
+    private static final Path CONTAINERD_FILE = Path.of("/etc/containerd/config.toml");
+    private static final Pattern CONTAINERD_ROOT = Pattern.compile("(?m)^root\\s*=\\s*[\"'](/[^\"']*)");
+
     private final ReturnRequest request;
     private final DockerSnapshot skep;
     private final DockerFiles docker;
@@ -64,22 +70,49 @@ final class DockerReturnCheck {
         List<Finding> findings = new ArrayList<>();
         checkContainers(findings);
         checkBinds(findings);
-        long needed = imageBytes();
+        long volumeBytes = 0;
         for (MovedVolume handover : request.volumes()) {
-            needed += checkVolume(handover, findings);
+            volumeBytes += checkVolume(handover, findings);
         }
-        long free = Files.getFileStore(DataMove.existing(docker.root())).getUsableSpace();
-        if (needed > free) {
-            findings.add(blocker(
-                    FindingCode.LEAVE_UNSUPPORTED,
-                    "Docker needs about " + ByteSizes.format(needed) + ", but " + docker.root() + " has only "
-                            + ByteSizes.format(free) + " free; remove unused images, or add space"));
+        Path images = imageDirectory();
+        if (Files.getFileStore(DataMove.existing(images))
+                .equals(Files.getFileStore(DataMove.existing(docker.root())))) {
+            checkSpace(docker.root(), volumeBytes + imageBytes(), findings);
+        } else {
+            checkSpace(docker.root(), volumeBytes, findings);
+            checkSpace(images, imageBytes(), findings);
         }
         return findings;
     }
 
+    private static void checkSpace(Path directory, long needed, List<Finding> findings) throws IOException {
+        long free = Files.getFileStore(DataMove.existing(directory)).getUsableSpace();
+        if (needed > free) {
+            findings.add(blocker(
+                    FindingCode.LEAVE_UNSUPPORTED,
+                    "Docker needs about " + ByteSizes.format(needed) + ", but " + directory + " has only "
+                            + ByteSizes.format(free) + " free; remove unused images, or add space"));
+        }
+    }
+
+    /** With the containerd store, the images are in containerd's root, which does not move with Docker's. */
+    private Path imageDirectory() throws IOException {
+        JsonView info = new DockerSnapshot(records.read(AdoptionRecords.SNAPSHOT)).info();
+        boolean inContainerd = info.has("Driver")
+                ? info.text("Driver").equals("overlayfs")
+                : Files.notExists(docker.root().resolve("image/overlay2"));
+        if (!inContainerd || Files.isDirectory(docker.root().resolve("containerd/daemon"))) {
+            return docker.root();
+        }
+        Matcher root = CONTAINERD_ROOT.matcher(
+                Files.isRegularFile(CONTAINERD_FILE)
+                        ? Files.readString(CONTAINERD_FILE, StandardCharsets.ISO_8859_1)
+                        : "");
+        return Path.of(root.find() ? root.group(1) : "/var/lib/containerd");
+    }
+
     private void checkContainers(List<Finding> findings) throws IOException, InterruptedException {
-        boolean running = EngineUnits.isActive("docker.service");
+        boolean running = EngineUnits.runsDocker();
         List<String> replaced =
                 replacedContainers().stream().map(DockerSnapshot::name).sorted().toList();
         for (JsonView container : docker.containers()) {
@@ -110,7 +143,8 @@ final class DockerReturnCheck {
                 Path source = Path.of(mount.text("Source"));
                 if (DockerSnapshot.isRunning(container)
                         && mount.text("Type").equals("bind")
-                        && source.startsWith(volumes)) {
+                        && source.startsWith(volumes)
+                        && container.at("HostConfig").fields().toString().contains(volumes.toString())) {
                     findings.add(warning(
                             FindingCode.LEAVE_DIFFERS,
                             "container " + DockerSnapshot.name(container) + " mounts " + source
@@ -142,7 +176,10 @@ final class DockerReturnCheck {
                                     "Docker has old data for volume " + handover.target()
                                             + ", which is kept under another name"));
         }
-        if (!ReturnedVolumes.moves(volume) || DataMove.canRename(Path.of(skep.root()), target)) {
+        if (!ReturnedVolumes.moves(volume)
+                || DataMove.canRename(
+                        Path.of(skep.root()),
+                        DockerPaths.uncovered(docker.root()).equals(docker.root()) ? target : docker.root())) {
             return 0;
         }
         long bytes = Volumes.sizeBytes(source);

@@ -30,6 +30,28 @@ final class EngineUnits {
         return property(unit, "ActiveState").equals("active");
     }
 
+    static boolean runsDocker() throws IOException, InterruptedException {
+        return isActive("docker.service") && !DockerStandIn.isInstalled();
+    }
+
+    /** Makes a unit start with another, also after a power cut. */
+    static void link(Path unit, String wantedBy) throws IOException {
+        Path link = wants(unit, wantedBy);
+        if (!Files.isSymbolicLink(link)) {
+            Files.createDirectories(DataMove.parent(link));
+            Files.createSymbolicLink(link, unit);
+        }
+        DiskSync.directory(DataMove.parent(link));
+    }
+
+    static void unlink(Path unit, String wantedBy) throws IOException {
+        AtomicFiles.delete(wants(unit, wantedBy));
+    }
+
+    private static Path wants(Path unit, String wantedBy) {
+        return unit.resolveSibling(wantedBy + ".wants").resolve(unit.getFileName());
+    }
+
     /** Reverses what the owner may have done to Docker's units on a host that was migrated by hand. */
     static void enableDocker() throws IOException, InterruptedException {
         for (String unit : DOCKER) {

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Stops an engine's containers other than tasks, and restores them as they were in a snapshot. */
 final class HostContainers {
@@ -29,11 +30,14 @@ final class HostContainers {
     private final List<JsonView> containers;
 
     HostContainers(Path socket, DockerSnapshot snapshot) {
+        this(socket, snapshot, snapshot.containers());
+    }
+
+    HostContainers(Path socket, DockerSnapshot snapshot, List<JsonView> selected) {
         this.socket = socket;
         this.snapshot = snapshot;
-        this.containers = snapshot.containers().stream()
-                .filter(container -> !isTask(container))
-                .toList();
+        this.containers =
+                selected.stream().filter(container -> !isTask(container)).toList();
     }
 
     static boolean isTask(JsonView container) {
@@ -98,11 +102,24 @@ final class HostContainers {
         }
     }
 
+    /** Starts the containers that ran. As at boot, one with a restart policy does not wait for a health check. */
+    void start(Consumer<Finding> report) throws IOException, InterruptedException {
+        restore(
+                dependent ->
+                        dependent.text("HostConfig", "RestartPolicy", "Name").matches("|no"),
+                report);
+    }
+
     /** Starts the containers that ran, and stops those that only the engine's restart has started. */
     void restore(Consumer<Finding> report) throws IOException, InterruptedException {
+        restore(_ -> true, report);
+    }
+
+    private void restore(Predicate<JsonView> awaitsHealth, Consumer<Finding> report)
+            throws IOException, InterruptedException {
         new ContainerOrder(containers, ContainerOrder::needs, container -> {
                     try {
-                        restoreOne(container);
+                        restoreOne(container, awaitsHealth);
                     } catch (ApiStatusException e) {
                         report.accept(warning(
                                 FindingCode.ADOPTION_CONTAINER_DIFFERS,
@@ -113,7 +130,8 @@ final class HostContainers {
                 .run(_ -> true);
     }
 
-    private void restoreOne(JsonView container) throws IOException, InterruptedException {
+    private void restoreOne(JsonView container, Predicate<JsonView> awaitsHealth)
+            throws IOException, InterruptedException {
         if (!DockerSnapshot.isRunning(container)) {
             stopOne(container);
             return;
@@ -132,16 +150,14 @@ final class HostContainers {
         send(name, "start");
         if (container.flag("State", "Paused")) {
             send(name, "pause");
-        } else if (isAwaited(container)) {
+        } else if (containers.stream()
+                .anyMatch(dependent ->
+                        awaitsHealth.test(dependent) && ContainerOrder.needsHealthy(dependent, container))) {
             long end = System.nanoTime() + HEALTH_TIMEOUT.toNanos();
             while (inspect(name).text("State", "Health", "Status").equals("starting") && System.nanoTime() - end < 0) {
                 Thread.sleep(POLL_PERIOD);
             }
         }
-    }
-
-    private boolean isAwaited(JsonView needed) {
-        return containers.stream().anyMatch(dependent -> ContainerOrder.needsHealthy(dependent, needed));
     }
 
     /** Returns the name of a container's image, or its ID if that exists and the name has moved on. */

@@ -1,11 +1,16 @@
 package io.skep.daemon.adopt;
 
+import io.skep.http.DockerSnapshot;
 import io.skep.linux.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -36,6 +41,48 @@ final class OwnerUnits {
                 .map(line -> line.substring("Id=".length()))
                 .sorted()
                 .toList();
+    }
+
+    /** Returns the active services that start containers, or that stop with {@code docker.service}. */
+    static List<String> findActive() throws IOException, InterruptedException {
+        Set<String> units = new TreeSet<>(find());
+        for (String relation : List.of("RequiredBy", "BoundBy", "ConsistsOf")) {
+            Stream.of(EngineUnits.property("docker.service", relation).split(" ", -1))
+                    .filter(unit -> unit.endsWith(".service"))
+                    .forEach(units::add);
+        }
+        List<String> active = new ArrayList<>();
+        for (String unit : units) {
+            if (EngineUnits.isActive(unit)) {
+                active.add(unit);
+            }
+        }
+        return active;
+    }
+
+    /** Returns the IDs of the containers that these services run with {@code --rm}, and so create again themselves. */
+    static List<String> transientContainers(List<String> units, DockerSnapshot engine)
+            throws IOException, InterruptedException {
+        Set<String> words = new HashSet<>();
+        for (String unit : units) {
+            String command = EngineUnits.property(unit, "ExecStart");
+            if (STARTS_CONTAINER.matcher(command).find()) {
+                words.addAll(List.of(command.split("[\\s=\"']+", -1)));
+            }
+        }
+        return engine.containers().stream()
+                .filter(container -> container.flag("HostConfig", "AutoRemove")
+                        && (words.contains(DockerSnapshot.name(container))
+                                || (!words.contains("--name") && words.contains(container.text("Config", "Image")))))
+                .map(container -> container.text("Id"))
+                .toList();
+    }
+
+    /** Starts services that were held, without waiting for them. */
+    static void start(List<String> units) throws IOException, InterruptedException {
+        for (String unit : units) {
+            HostCommand.run("systemctl", "start", "--no-block", unit);
+        }
     }
 
     /** Keeps services from starting, and from removing their containers or volumes as they stop. */

@@ -2,6 +2,7 @@ package io.skep.daemon.adopt;
 
 import io.skep.api.http.ApiException;
 import io.skep.api.json.RecordJson;
+import io.skep.apitypes.cluster.ImportRoutes;
 import io.skep.apitypes.finding.AdoptionFindings;
 import io.skep.apitypes.finding.Finding;
 import io.skep.apitypes.finding.FindingCode;
@@ -31,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies {@link PlainContainers}, with their files, from one engine of this host to the next. All steps are repeatable.
@@ -39,12 +41,23 @@ final class PlainContainerCopy {
     private final ApiClient engine;
     private final PlainContainers containers;
     private final Path directory;
+    private final Continuity continuity;
+
+    /** What a copy keeps besides its settings and files. */
+    enum Continuity {
+        NONE,
+        /** Its log and the name of its image. */
+        LOG,
+        /** Also its ID and its last exit, which only Skep's engine can take. */
+        IDENTITY
+    }
 
     /**
      * @param engine the old engine for saving, and the new one for creating
      * @param directory keeps the files between the two
      */
-    PlainContainerCopy(ApiClient engine, PlainContainers containers, Path directory) {
+    PlainContainerCopy(ApiClient engine, PlainContainers containers, Path directory, Continuity continuity) {
+        this.continuity = continuity;
         this.engine = engine;
         this.containers = containers;
         this.directory = directory;
@@ -52,12 +65,11 @@ final class PlainContainerCopy {
 
     /** Copies the containers outside Compose projects. */
     PlainContainerCopy(ApiClient engine, DockerSnapshot source, Path directory) {
-        this(engine, new PlainContainers(source), directory);
+        this(engine, new PlainContainers(source), directory, Continuity.NONE);
     }
 
     /** Reports what Skep's engine would reject, or a stop would destroy. */
-    static void check(ApiClient engine, DockerSnapshot source, Consumer<Finding> report) throws IOException {
-        PlainContainers containers = new PlainContainers(source);
+    static void check(ApiClient engine, PlainContainers containers, Consumer<Finding> report) throws IOException {
         for (JsonView container : containers.all()) {
             String subject = "container " + DockerSnapshot.name(container);
             for (String problem : problems(containers, container)) {
@@ -123,6 +135,9 @@ final class PlainContainerCopy {
 
     /** Saves the files of those that are stopped now. A call before the others stop shortens the next one. */
     void save() throws IOException {
+        Path root = continuity == Continuity.NONE
+                ? directory
+                : Path.of(engine.get("/info").text("DockerRootDir"));
         for (JsonView container : containers.all()) {
             JsonView current = engine.find(PlainContainers.path(container) + "/json");
             if (!current.has("Id") || DockerSnapshot.isRunning(current) || container.flag("HostConfig", "AutoRemove")) {
@@ -130,6 +145,9 @@ final class PlainContainerCopy {
             }
             try {
                 new SavedLayer(engine, directory(container)).save(current);
+                if (continuity != Continuity.NONE) {
+                    new CarriedLog(directory(container)).save(root, current);
+                }
             } catch (ApiStatusException e) {
                 // A container that was stopped may be unusable. Then create() reports it.
                 if (DockerSnapshot.isRunning(container)) {
@@ -149,6 +167,7 @@ final class PlainContainerCopy {
      */
     void create(Map<String, String> imageIds, Consumer<Finding> report) throws IOException, InterruptedException {
         Map<Path, String> created = new LinkedHashMap<>();
+        Path root = Path.of(engine.get("/info").text("DockerRootDir"));
         for (JsonView container : containers.all()) {
             Path marker = directory(container).resolve("copy-id");
             JsonView existing = engine.find(PlainContainers.path(container) + "/json");
@@ -158,7 +177,7 @@ final class PlainContainerCopy {
             try {
                 removeIncomplete(container);
                 PrivateFiles.createDirectory(directory(container));
-                created.put(marker, create(container, image(container, imageIds), report));
+                created.put(marker, create(container, image(container, imageIds), root, report));
             } catch (IOException e) {
                 removeIncomplete(container);
                 if (DockerSnapshot.isRunning(container) || e instanceof ApiExchange.UnreachableException) {
@@ -170,7 +189,7 @@ final class PlainContainerCopy {
         }
         if (!created.isEmpty()) {
             // A marker must not outlast the files in a power cut.
-            HostCommand.run("sync", "--file-system", engine.get("/info").text("DockerRootDir"));
+            HostCommand.run("sync", "--file-system", root.toString());
         }
         for (Map.Entry<Path, String> marker : created.entrySet()) {
             AtomicFiles.write(marker.getKey(), marker.getValue().getBytes(StandardCharsets.UTF_8));
@@ -182,12 +201,14 @@ final class PlainContainerCopy {
         JsonView existing = engine.find(PlainContainers.path(container) + "/json");
         // The lookup also matches the start of an ID.
         if (existing.text("Name").equals(container.text("Name"))
-                && existing.text("State", "Status").equals("created")) {
+                && (existing.text("State", "Status").equals("created")
+                        || (continuity == Continuity.IDENTITY
+                                && existing.text("State", "Status").equals("exited")))) {
             engine.delete(PlainContainers.path(container));
         }
     }
 
-    private String create(JsonView container, String image, Consumer<Finding> report) throws IOException {
+    private String create(JsonView container, String image, Path root, Consumer<Finding> report) throws IOException {
         for (JsonView mount : container.list("Mounts")) {
             if (mount.text("Type").equals("volume")
                     && !engine.find("/volumes/" + ApiRequest.encode(mount.text("Name")))
@@ -200,7 +221,20 @@ final class PlainContainerCopy {
         if (!layer.exists() && !container.flag("HostConfig", "AutoRemove")) {
             throw new IOException("its files could not be read from the previous engine");
         }
-        String id = new ContainerRequests(containers.source(), container).create(engine, image);
+        ContainerRequests requests = new ContainerRequests(containers.source(), container);
+        CarriedLog log = new CarriedLog(directory(container));
+        String id = container.text("Id");
+        switch (continuity) {
+            case NONE -> id = requests.create(engine, image);
+            case LOG -> {
+                id = createUnderItsTag(requests, container, image);
+                log.restore(root, id, container);
+            }
+            case IDENTITY -> {
+                log.restore(root, id, container);
+                createWithItsId(requests, container, image);
+            }
+        }
         List<String> returned = layer.exists() ? layer.restore(id) : List.of();
         if (!returned.isEmpty()) {
             report.accept(AdoptionFindings.warning(
@@ -210,6 +244,51 @@ final class PlainContainerCopy {
                             + "; this storage driver cannot take over deletions"));
         }
         return id;
+    }
+
+    /**
+     * A newer image may have the tag by now. Compose and updaters find that one only if the container names the tag.
+     */
+    private String createUnderItsTag(ContainerRequests requests, JsonView container, String image) throws IOException {
+        String tag = container.text("Config", "Image");
+        String newer = image.equals(tag) || tag.contains("sha256:")
+                ? ""
+                : engine.find("/images/" + tag + "/json").text("Id");
+        if (newer.isEmpty()) {
+            return requests.create(engine, image);
+        }
+        // The containerd store deletes an image that loses its only name.
+        String aside = "skep-newer-image:" + container.text("Id");
+        tag(newer, aside);
+        tag(image, tag);
+        try {
+            return requests.create(engine, tag);
+        } finally {
+            tag(newer, tag);
+            engine.delete("/images/" + aside);
+        }
+    }
+
+    private void tag(String image, String name) throws IOException {
+        engine.send(ApiRequest.of("POST", "/images/" + image + "/tag?repo=" + ApiRequest.encode(name)));
+    }
+
+    private void createWithItsId(ContainerRequests requests, JsonView container, String image) throws IOException {
+        JsonView state = container.at("State");
+        boolean exited = state.text("Status").equals("exited");
+        Map<String, @Nullable Object> request = requests.creation(image);
+        requests.relabel(request, engine, image);
+        engine.send(ApiRequest.of(ImportRoutes.CONTAINER
+                        .at(container.text("Id"))
+                        .withQuery(new ImportRoutes.FormerContainer(
+                                DockerSnapshot.name(container),
+                                container.text("Config", "Image"),
+                                container.text("Created"),
+                                exited ? state.text("StartedAt") : "",
+                                exited ? state.text("FinishedAt") : "",
+                                Long.toString(state.number("ExitCode")))))
+                .withJson(request));
+        requests.connectOtherNetworks(engine, container.text("Id"));
     }
 
     /** Returns the name that a container was created with if it still means the same image, and else the image's ID. */

@@ -151,15 +151,21 @@ final class ComposeServer implements AutoCloseable {
         assertWhole("skepd");
     }
 
+    /** After {@code --keep-compose}, {@code docker.service} stands for the containers. */
+    void assertOnSkepWithCompose() {
+        assertWhole("docker", "skepd");
+        assertThat(host.shell("pgrep -cx dockerd").out().strip()).isEqualTo("0");
+    }
+
     void assertOnDocker() {
         assertWhole("docker");
     }
 
-    private void assertWhole(String engine) {
+    private void assertWhole(String... units) {
         apps.forEach(ServerApp::assertWhole);
         assertThat(host.shell("for unit in docker skepd; do ! systemctl -q is-active $unit || echo $unit; done")
                         .lines())
-                .containsExactly(engine);
+                .containsExactly(units);
         List<String> notes = app("notes").get("rows").lines().toList();
         assertThat(host.shell("cat ~pi/apps/notes/data/rows").lines())
                 .as("./data is in place")

@@ -1,0 +1,159 @@
+package io.skep.daemon.adopt;
+
+import io.skep.common.json.JsonView;
+import io.skep.engine.file.HostMounts;
+import io.skep.linux.AtomicFiles;
+import io.skep.linux.SearchPath;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Shows Skep's volumes and logs at Docker's paths, by bind mounts: backup tools follow no symbolic link, and would
+ * mirror an empty directory.
+ *
+ * <p>People delete Docker's data root after they have removed Docker. So once dockerd is gone, the mounts are read-only
+ * and have no mounts below them.
+ *
+ * @param docker Docker's data root
+ * @param own the directory with Skep's {@code volumes} and {@code containers}
+ */
+record DockerPaths(Path docker, Path own, boolean writable) {
+    /** Docker's data root without the mounts. */
+    private static final Path UNCOVERED = Path.of("/run/skep-docker");
+
+    private static final String RECORD = "docker-paths.json";
+    private static final List<String> DIRECTORIES = List.of("volumes", "containers");
+    private static final Path SERVICE = Path.of("/etc/systemd/system/skep-docker-paths.service");
+    private static final Path WATCH = Path.of("/etc/systemd/system/skep-docker-paths.path");
+
+    /** Returns why the mounts would hide something that is still in use, or an empty string. */
+    static String obstacle(Path docker, Path dataRoot, Map<String, AdoptedVolume> volumes) throws IOException {
+        Path hidden = DataMove.existing(docker).resolve("volumes");
+        if (DataMove.existing(dataRoot).startsWith(hidden)) {
+            return "Skep's data root is in there";
+        }
+        for (Map.Entry<String, AdoptedVolume> volume : volumes.entrySet()) {
+            AdoptedVolume adopted = volume.getValue();
+            Path device = Path.of(adopted.options().getOrDefault("device", ""));
+            if (device.startsWith(hidden)
+                    || device.startsWith(docker.resolve("volumes"))
+                    || (adopted.linked() && !adopted.name().equals(volume.getKey()))) {
+                return "volume " + volume.getKey() + " still needs its directory there";
+            }
+        }
+        return "";
+    }
+
+    /** Returns where the files of a data root of Docker's can be read. */
+    static Path uncovered(Path docker) throws IOException {
+        return Files.isDirectory(UNCOVERED)
+                        && HostMounts.isMounted(UNCOVERED)
+                        && Files.exists(docker)
+                        && Files.isSameFile(UNCOVERED, docker)
+                ? UNCOVERED
+                : docker;
+    }
+
+    /** Mounts them now and at each boot. */
+    void install(AdoptionRecords records) throws IOException, InterruptedException {
+        records.writeJson(RECORD, Map.of("Docker", docker.toString(), "Own", own.toString(), "Writable", writable));
+        EngineUnits.write(SERVICE, """
+                [Unit]
+                Description=Skep's volumes and logs at Docker's paths
+                RequiresMountsFor="%s" "%s"
+                Before=skepd.service cron.service anacron.service smbd.service nfs-server.service
+                ConditionPathExists=/usr/bin/skepd
+
+                [Service]
+                Type=oneshot
+                ExecStart=/usr/bin/skepd adopt compose-paths
+                """.formatted(docker, own));
+        EngineUnits.write(WATCH, """
+                [Unit]
+                Description=Removal of Docker Engine, which makes Docker's paths read-only
+
+                [Path]
+                PathChanged=%s
+                """.formatted(SearchPath.find("dockerd").orElse("/usr/bin/dockerd")));
+        EngineUnits.link(SERVICE, "multi-user.target");
+        EngineUnits.link(WATCH, "multi-user.target");
+        mount();
+    }
+
+    /** Starts to notice the removal of Docker. systemd takes a moment for that, so it follows the start of the apps. */
+    static void watch(AdoptionRecords records) throws IOException, InterruptedException {
+        if (records.has(RECORD)) {
+            HostCommand.run("systemctl", "daemon-reload");
+            HostCommand.run("systemctl", "start", String.valueOf(WATCH.getFileName()));
+        }
+    }
+
+    static void refresh(AdoptionRecords records) throws IOException, InterruptedException {
+        if (records.has(RECORD)) {
+            read(records).mount();
+        }
+    }
+
+    /** Gives Docker its directories back. */
+    static void remove(AdoptionRecords records) throws IOException, InterruptedException {
+        if (records.has(RECORD)) {
+            if (EngineUnits.isActive(String.valueOf(WATCH.getFileName()))) {
+                HostCommand.run("systemctl", "stop", String.valueOf(WATCH.getFileName()));
+            }
+            for (Path unit : List.of(SERVICE, WATCH)) {
+                EngineUnits.unlink(unit, "multi-user.target");
+                AtomicFiles.delete(unit);
+            }
+            DockerPaths paths = read(records);
+            for (String directory : DIRECTORIES) {
+                paths.unmount(directory);
+            }
+            if (Files.isDirectory(UNCOVERED) && HostMounts.isMounted(UNCOVERED)) {
+                HostCommand.run("umount", "--lazy", UNCOVERED.toString());
+            }
+            records.delete(RECORD);
+        }
+    }
+
+    private static DockerPaths read(AdoptionRecords records) throws IOException {
+        JsonView record = records.read(RECORD);
+        return new DockerPaths(Path.of(record.text("Docker")), Path.of(record.text("Own")), record.flag("Writable"));
+    }
+
+    private void mount() throws IOException, InterruptedException {
+        boolean hasDocker = SearchPath.find("dockerd").isPresent();
+        Files.createDirectories(docker);
+        if (!HostMounts.isMounted(Files.createDirectories(UNCOVERED))) {
+            HostCommand.run("mount", "--bind", "--make-private", docker.toString(), UNCOVERED.toString());
+        }
+        for (String directory : DIRECTORIES) {
+            Path target = Files.createDirectories(docker.resolve(directory));
+            Path source = Files.createDirectories(own.resolve(directory));
+            if (hasDocker && Files.isSameFile(source, target) && Files.isWritable(target) == writable) {
+                continue;
+            }
+            unmount(directory);
+            HostCommand.run(
+                    "mount",
+                    hasDocker ? "--rbind" : "--bind",
+                    hasDocker ? "--make-rslave" : "--make-private",
+                    source.toString(),
+                    target.toString());
+            if (!hasDocker || !writable) {
+                HostCommand.run("mount", "--options", "remount,bind,ro", target.toString());
+            }
+        }
+    }
+
+    private void unmount(String directory) throws IOException, InterruptedException {
+        Path target = docker.resolve(directory);
+        if (Files.isDirectory(target)
+                && Files.isDirectory(own.resolve(directory))
+                && Files.isSameFile(target, own.resolve(directory))) {
+            HostCommand.run("umount", "--lazy", target.toString());
+        }
+    }
+}

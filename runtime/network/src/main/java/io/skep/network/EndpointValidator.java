@@ -18,6 +18,7 @@ final class EndpointValidator {
     static final String CONTAINER_MODE = "container:";
 
     private static final String LABEL_TASK = "com.docker.swarm.task.id";
+    private static final String INTERFACE_NAME_OPTION = "com.docker.network.endpoint.ifname";
 
     private final Networks networks;
     private final boolean hasDefaultBridge;
@@ -110,11 +111,23 @@ final class EndpointValidator {
         if (!settings.getMacAddress().isEmpty()) {
             normalizeMac(settings.getMacAddress());
         }
+        var _ = interfaceName(settings);
         if (network.record().getConfigOnly()) {
             throw new EngineException(
                     EngineException.Kind.FORBIDDEN,
                     "cannot connect a container to config-only network \"" + network.name() + "\"");
         }
+    }
+
+    /** Returns the name that an endpoint asks for its interface in the container, or an empty string. */
+    static String interfaceName(EndpointSettings settings) {
+        String name = settings.getDriverOptsOrDefault(INTERFACE_NAME_OPTION, "");
+        // Stricter than the kernel, because the name becomes part of firewall rules.
+        if (!name.matches("|\\w[\\w.-]{0,14}")) {
+            throw EngineException.invalid("invalid interface name \"" + name + "\" in " + INTERFACE_NAME_OPTION
+                    + ": expected up to 15 letters, digits, underscores, dots and hyphens");
+        }
+        return name;
     }
 
     private static void checkAddress(String text, String field) {

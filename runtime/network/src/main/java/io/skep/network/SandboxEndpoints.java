@@ -139,7 +139,7 @@ final class SandboxEndpoints {
             if (network.hasDns()) {
                 settings.addAllDnsNames(dnsNames(container, requested));
             }
-            endpoint.setLink("eth" + nextInterfaceNumber(live.sandbox()));
+            endpoint.setLink(interfaceName(live.sandbox(), container, requested));
             if (network.usesSubInterfaces()) {
                 settings.setMacAddress(network.subInterface(endpoint.getLink(), settings.getMacAddress(), addresses)
                         .macAddress());
@@ -329,14 +329,23 @@ final class SandboxEndpoints {
         return HexFormat.of().formatHex(bytes);
     }
 
-    private static int nextInterfaceNumber(Sandbox sandbox) {
-        Set<String> used = new HashSet<>();
+    private static String interfaceName(Sandbox sandbox, ContainerRecord container, EndpointSettings requested) {
+        Set<String> used = new HashSet<>(Set.of("lo"));
         sandbox.getEndpointsList().forEach(each -> used.add(each.getLink()));
+        String name = EndpointValidator.interfaceName(requested);
+        if (used.contains(name) && !name.isEmpty()) {
+            throw EngineException.conflict("container " + container.getName() + " already has an interface " + name
+                    + "; choose another interface name for this network");
+        } else if (!name.isEmpty()) {
+            return name;
+        }
+        // A network that is joined later may ask for a name such as eth0.
+        container.getEndpointsMap().values().forEach(each -> used.add(EndpointValidator.interfaceName(each)));
         int number = 0;
         while (used.contains("eth" + number)) {
             number++;
         }
-        return number;
+        return "eth" + number;
     }
 
     /** Returns a MAC address derived from the container's IPv4 address, so that it is stable across restarts. */

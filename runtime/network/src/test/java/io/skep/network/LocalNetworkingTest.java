@@ -434,6 +434,37 @@ final class LocalNetworkingTest {
     }
 
     @Test
+    void namesInterfacesAsTheirEndpointsAsk() throws Exception {
+        for (String name : List.of("shop", "backend", "admin")) {
+            engine.networks().create(network(name).build());
+        }
+        TestContainer app = engine.create(ContainerRecord.newBuilder()
+                .setName("app")
+                .setHostConfig(mode("shop"))
+                .putEndpoints("backend", withInterface("eth0")));
+        app.start();
+        assertRejected(
+                EngineException.Kind.CONFLICT,
+                "already has an interface eth0",
+                () -> app.connect("admin", withInterface("eth0")));
+        assertRejected(
+                EngineException.Kind.INVALID,
+                "invalid interface name",
+                () -> app.connect("admin", withInterface("a\" b")));
+        app.connect("admin", withInterface("mgmt"));
+
+        assertThat(in(app.namespace(), "ip", "address", "show", "eth0")).contains(address(app, "backend"));
+        assertThat(in(app.namespace(), "ip", "address", "show", "eth1")).contains(address(app, "shop"));
+        assertThat(in(app.namespace(), "ip", "address", "show", "mgmt")).contains(address(app, "admin"));
+    }
+
+    private static EndpointSettings withInterface(String name) {
+        return EndpointSettings.newBuilder()
+                .putDriverOpts("com.docker.network.endpoint.ifname", name)
+                .build();
+    }
+
+    @Test
     void connectsAndDisconnectsRunningContainer() throws Exception {
         engine.networks().create(network("shop").build());
         engine.networks().create(network("backend").build());

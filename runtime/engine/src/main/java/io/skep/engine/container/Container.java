@@ -371,8 +371,9 @@ public final class Container implements CommitSource {
             newRun = ContainerRun.create(context, tasks, record(), log);
             clients.joinAll(newRun);
             log.containerStarted(record());
-            int pid = launcher.start(record(), prepared, newRun);
+            // Before the first output, because clients ask for the logs since this time.
             Instant now = context.clock().instant();
+            int pid = launcher.start(record(), prepared, newRun);
             health = HealthMonitor.of(context, this);
             // In one change, so that nobody takes the health of the previous run for this one's.
             stored.updateState(
@@ -607,8 +608,14 @@ public final class Container implements CommitSource {
 
     /** Stops the container. An empty signal and a null timeout default to the container's configuration. */
     public void stop(String signal, @Nullable Duration timeout) throws InterruptedException {
-        if (!stored.isRunningOrRestarting()) {
-            throw EngineException.notModified("container " + id() + " is already stopped");
+        // The lock makes a stop wait for a start in progress, whose container would otherwise keep running.
+        lock.lock();
+        try {
+            if (!stored.isRunningOrRestarting()) {
+                throw EngineException.notModified("container " + id() + " is already stopped");
+            }
+        } finally {
+            lock.unlock();
         }
         String requested = signal.isEmpty() ? record().getConfig().getStopSignal() : signal;
         stop(SignalNames.number(requested, SignalNames.TERM), timeout != null ? timeout : stopTimeout());

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.skep.common.EngineException;
+import io.skep.common.Times;
+import io.skep.engine.log.LogOptions;
 import io.skep.engine.record.Config;
 import io.skep.engine.record.ContainerStatus;
 import io.skep.engine.record.CreateContainer;
@@ -15,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -22,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -75,6 +79,41 @@ final class ContainerExitTest {
         assertThat(status(container)).isEqualTo(ContainerStatus.EXITED);
         engine.containers().remove(container, false, false);
         assertThat(engine.containers().all()).isEmpty();
+    }
+
+    @Test
+    void theFirstOutputIsNotOlderThanTheStart() throws Exception {
+        Container container = engine.containers().create("", TestEngine.createRequest("echo", "line"), "");
+        for (int run = 0; run < 10; run++) {
+            CompletableFuture<Integer> exit = container.waitFor("next-exit");
+            container.start();
+            await(exit);
+            Instant since = Times.of(container.record().getState().getStartedAt());
+            assertThat(TestEngine.log(container, new LogOptions(true, true, true, -1, since, null)))
+                    .containsExactly("line");
+        }
+    }
+
+    @Test
+    void aStopWaitsForAStartInProgress() throws Exception {
+        Container container = engine.containers().create("", TestEngine.createRequest("sleep", "1000"), "");
+        FutureTask<Boolean> stop = new FutureTask<>(() -> {
+            container.stop("", Duration.ZERO);
+            return true;
+        });
+        engine.onAttach = () -> {
+            Thread stopper = Thread.ofPlatform().start(stop);
+            while (stopper.isAlive() && stopper.getState() != Thread.State.WAITING) {
+                Thread.onSpinWait();
+            }
+        };
+        try {
+            container.start();
+        } finally {
+            engine.onAttach = () -> {};
+        }
+        stop.get(60, TimeUnit.SECONDS);
+        assertThat(status(container)).isEqualTo(ContainerStatus.EXITED);
     }
 
     @Test

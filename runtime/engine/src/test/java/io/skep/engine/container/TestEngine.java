@@ -76,6 +76,9 @@ public final class TestEngine implements AutoCloseable {
     private final AtomicReference<@Nullable CompletableFuture<Void>> hangingDetach = new AtomicReference<>();
     final AtomicInteger failingDetaches = new AtomicInteger();
 
+    /** Runs in the middle of each start, in an engine without networks. */
+    volatile Runnable onAttach = () -> {};
+
     /** The host as the next engine finds it. */
     HostFeatures host = HostFeatures.probe();
 
@@ -172,6 +175,7 @@ public final class TestEngine implements AutoCloseable {
 
         @Override
         public AttachResult attach(ContainerRecord container) {
+            onAttach.run();
             return new AttachResult("", Map.of(), List.of());
         }
 

@@ -63,6 +63,10 @@ public final class VolumeWarnings {
         boolean kept =
                 MountLabels.keepsVolumes(service.getSpec().getAnnotations().getLabelsMap());
         if (mount.isKeptBy(service.getSpec()) && !settings.getExemptList().contains(mount.name())) {
+            if (service.getDown()) {
+                // Its volumes are pinned once it starts, or runs a command.
+                return;
+            }
             warnings.add(unpinned + ", because tasks on several nodes use it: each node has its own copy. To use"
                     + " one copy for all, run: skep volume adopt " + mount.name() + " --node NODE");
         } else if (settings.getPolicy() != VolumeSettings.Policy.PINNED && !kept) {

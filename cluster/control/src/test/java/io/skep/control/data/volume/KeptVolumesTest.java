@@ -148,6 +148,18 @@ final class KeptVolumesTest {
     }
 
     @Test
+    void aServiceThatIsDownIsNotReportedAsSplit() {
+        deploy("app", 0, "data");
+        Service down =
+                cluster.service(APP).toBuilder().setStopped(true).setDown(true).build();
+        cluster.change(transaction -> transaction.put(Kind.SERVICE, down));
+
+        keep(APP, "");
+        assertThat(cluster.state().volumes().values()).isEmpty();
+        assertThat(VolumeWarnings.of(cluster.state(), cluster.service(APP))).isEmpty();
+    }
+
+    @Test
     void aVolumeThatIsAlreadySplitRestartsNothing() {
         deploy("app", 1, "data");
         deploy("worker", 1, "data");

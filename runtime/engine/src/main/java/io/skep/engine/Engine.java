@@ -27,6 +27,7 @@ import io.skep.engine.device.CdiSpecs;
 import io.skep.engine.device.DeviceMonitor;
 import io.skep.engine.file.ContainerUser;
 import io.skep.engine.file.LayeredFileReader;
+import io.skep.engine.gate.StackClaimStore;
 import io.skep.engine.gc.DiskCollector;
 import io.skep.engine.gc.EngineGarbage;
 import io.skep.engine.gc.ImageUseTimes;
@@ -315,6 +316,10 @@ public final class Engine implements AutoCloseable {
     /** Returns the directory of the local volumes, also while the engine is starting. */
     public Path volumesDirectory() {
         return settings.dataRoot().resolve("engine").resolve("volumes");
+    }
+
+    public StackClaimStore stackClaims() {
+        return new StackClaimStore(settings.dataRoot().resolve("engine"));
     }
 
     private Components assemble(Runtimes usable, Connections opened) throws IOException {

@@ -1,11 +1,13 @@
 package io.skep.engine.gate;
 
 import io.skep.linux.AtomicFiles;
+import io.skep.wire.StackClaim;
 import io.skep.wire.StackClaims;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +42,16 @@ public final class StackClaimStore {
             LOG.warn("failed to read {}, which is written again after a restart: {}", file, e.getMessage());
             return StackClaims.getDefaultInstance();
         }
+    }
+
+    /**
+     * Returns the claims of the stack that a project of Docker Compose has become, if it has the project's directory.
+     */
+    public List<StackClaim> ofProject(String project) {
+        List<StackClaim> named = read().getClaimsList().stream()
+                .filter(claim -> StackDataRule.asProjectName(claim.getStack()).equals(project))
+                .toList();
+        return named.stream().allMatch(claim -> claim.getProjectDirectory().isEmpty()) ? List.of() : named;
     }
 
     /** Replaces the claims. If that fails, the next call tries again. */

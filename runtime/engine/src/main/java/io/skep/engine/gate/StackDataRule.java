@@ -74,7 +74,7 @@ final class StackDataRule implements StartRule {
     }
 
     /** A stack's name may have capital letters and dots, which Compose drops. */
-    private static String asProjectName(String stack) {
+    static String asProjectName(String stack) {
         return stack.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "");
     }
 

@@ -80,6 +80,7 @@ public final class ContainerEndpoints {
     }
 
     private Container container(Call call) {
+        StackPlaceholders.reject(call.path("id"));
         return engineProvider.containers().require(call.path("id"));
     }
 

@@ -11,6 +11,7 @@ import io.skep.api.json.ManifestDescriptorJson;
 import io.skep.engine.Engine;
 import io.skep.engine.record.ContainerRecord;
 import java.time.Instant;
+import java.util.List;
 
 /** Lists the containers of this node for {@code docker ps}. */
 public final class ContainerList {
@@ -33,6 +34,11 @@ public final class ContainerList {
         boolean all = includesStopped(call, filters);
         boolean sizes = call.flag("size");
         Instant now = Instant.now();
+        List<ContainerRecord> placeholders = StackPlaceholders.matching(engine, filters);
+        if (!placeholders.isEmpty()) {
+            return Reply.json(JsonOut.array(
+                    placeholders, (out, record) -> ContainerJson.summary(out, record, null, now, call.version())));
+        }
         ManifestDescriptorJson manifests = new ManifestDescriptorJson(engine, call.version());
         return Reply.json(JsonOut.array(
                 filters.apply(engine).stream()

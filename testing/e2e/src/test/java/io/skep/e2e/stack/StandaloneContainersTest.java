@@ -109,6 +109,62 @@ class StandaloneContainersTest {
     }
 
     @Test
+    void dockerComposeFailsOnTheStackThatItsProjectHasBecome() throws IOException {
+        assumeTrue(Files.isExecutable(COMPOSE), "Compose is not installed");
+        Path directory = Files.createDirectory(lab.state().resolve("wiki"));
+        String file = Files.writeString(directory.resolve("compose.yaml"), """
+                x-app: &app {image: 'bb:1', pull_policy: never, command: sleep 1000, stop_signal: SIGKILL, network_mode: host}
+                services:
+                  app: {<<: *app, volumes: ["./pages:/pages"]}
+                  cache: *app
+                """).toString();
+        Files.writeString(Files.createDirectory(directory.resolve("pages")).resolve("home"), "text");
+        manager.exec(
+                        System.getProperty("skep.home") + "/bin/skep",
+                        "-H",
+                        manager.socket(),
+                        "compose",
+                        "-f",
+                        file,
+                        "up",
+                        "-d")
+                .expect();
+
+        for (String command : List.of("stop", "stop cache", "down", "restart", "ps")) {
+            assertThat(compose(manager, file, command.split(" ", -1)).expectFailure())
+                    .as(command)
+                    .contains("stack wiki", "use skep compose");
+        }
+        assertThat(manager.docker("ps", "--format={{.Names}}", "--filter=label=com.docker.compose.project=wiki")
+                        .lines())
+                .isNotEmpty()
+                .allMatch(name -> name.startsWith("wiki_"));
+        assertThat(compose(manager, file, "run", "--rm", "-T", "app", "cat", "/pages/home")
+                        .expect())
+                .isEqualTo("text");
+
+        manager.skep("compose", "-f", file, "down").expect();
+        compose(manager, file, "up", "-d").expect();
+        compose(manager, file, "down").expect();
+        compose(manager, file, "ps").expect();
+        manager.skep("stack", "rm", "wiki").expect();
+    }
+
+    @Test
+    void dockerComposeNamesAnInterface() throws IOException {
+        assumeTrue(Files.isExecutable(COMPOSE), "Compose is not installed");
+        String file = Files.writeString(lab.state().resolve("router.yaml"), """
+                name: router
+                services:
+                  app: {image: 'bb:1', command: ls /sys/class/net, networks: {default: {interface_name: lan0}}}
+                """).toString();
+        assertThat(compose(file, "up", "--exit-code-from=app").expect())
+                .contains("lan0")
+                .doesNotContain("eth0");
+        compose(file, "down").expect();
+    }
+
+    @Test
     void postgresqlOfAStackGetsNoSecondServer() throws IOException {
         assumeTrue(Files.isExecutable(COMPOSE), "Compose is not installed");
         worker.load(lab.image("pg:1", PostgresFiles.list()));
@@ -251,9 +307,13 @@ class StandaloneContainersTest {
     }
 
     private Shell.Result compose(String file, String... arguments) {
+        return compose(worker, file, arguments);
+    }
+
+    private static Shell.Result compose(LabHost host, String file, String... arguments) {
         return Shell.run(
                 Shell.COMMAND_TIMEOUT,
-                Map.of("DOCKER_HOST", worker.socket()),
+                Map.of("DOCKER_HOST", host.socket()),
                 Stream.concat(Stream.of(COMPOSE.toString(), "-f", file), Stream.of(arguments))
                         .toList());
     }

@@ -30,8 +30,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClaimedData {
 
-    /** @param nodesBySource an empty set means every node: the data is shared, or has no place yet */
-    private record Claimant(StackClaim identity, Map<String, Set<String>> nodesBySource) {}
+    /**
+     * @param projectNodeId the node with the project's directory, which gets the claim also if it has no sources
+     * @param nodesBySource an empty set means every node: the data is shared, or has no place yet
+     */
+    private record Claimant(StackClaim identity, String projectNodeId, Map<String, Set<String>> nodesBySource) {}
 
     private final Map<String, Claimant> byServiceName = new TreeMap<>();
 
@@ -81,7 +84,8 @@ public final class ClaimedData {
                 .setService(name.startsWith(stack + "_") ? name.substring(stack.length() + 1) : name)
                 .setProjectDirectory(labels.getOrDefault(SkepLabel.PROJECT_DIRECTORY.key(), ""))
                 .build();
-        return sources.isEmpty() ? null : new Claimant(identity, sources);
+        String projectNodeId = labels.getOrDefault(SkepLabel.PROJECT_NODE.key(), "");
+        return sources.isEmpty() && projectNodeId.isEmpty() ? null : new Claimant(identity, projectNodeId, sources);
     }
 
     private static List<String> nodesOf(VolumeRecord volume) {
@@ -117,7 +121,7 @@ public final class ClaimedData {
                             source.getValue().isEmpty() || source.getValue().contains(nodeId))
                     .map(Map.Entry::getKey)
                     .toList();
-            if (!sources.isEmpty()) {
+            if (!sources.isEmpty() || claimant.projectNodeId().equals(nodeId)) {
                 all.addClaims(claimant.identity().toBuilder().addAllSources(sources));
             }
         }

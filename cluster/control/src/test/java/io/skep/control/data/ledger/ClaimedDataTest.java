@@ -5,6 +5,7 @@ import static io.skep.control.data.ledger.StackCluster.VOLUME;
 import static io.skep.control.data.ledger.StackCluster.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.skep.common.label.SkepLabel;
 import io.skep.store.FeatureLevel;
 import io.skep.store.Kind;
 import io.skep.wire.Service;
@@ -46,6 +47,19 @@ final class ClaimedDataTest {
         assertThat(claims("b")).hasSize(1);
         stack.remove(DB);
         assertThat(claims("b")).isEmpty();
+    }
+
+    @Test
+    void theNodeWithTheProjectsDirectoryKnowsAServiceWithoutData() {
+        stack.deployOnB(spec(DB, 1));
+        assertThat(claims("b")).isEmpty();
+        change(service -> service.getSpecBuilder()
+                .getAnnotationsBuilder()
+                .putLabels(SkepLabel.PROJECT_DIRECTORY.key(), "/srv/shop")
+                .putLabels(SkepLabel.PROJECT_NODE.key(), "b"));
+
+        assertThat(claims("a")).isEmpty();
+        assertThat(claims("b")).containsExactly("shop db []");
     }
 
     @Test

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * @param prune whether to remove services that are no longer in the files
  * @param pull null unless each image is kept until it is pulled or edited, which overrides {@code resolve}
  * @param composeStops whether a container with data stays stopped after a user's stop, as under Docker Compose. A
- *     service that has this keeps it in any case
+ *     service that has this keeps it in any case. A new stack also gets {@link ProjectLabels}, and an attachable
+ *     default network
  */
 public record DeployOptions(
         boolean prune,

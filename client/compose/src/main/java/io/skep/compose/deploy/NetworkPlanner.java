@@ -5,6 +5,7 @@ import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.StackChange.Action;
 import io.skep.compose.deploy.StackPlan.NetworkStep;
+import io.skep.compose.file.ComposeNode;
 import io.skep.compose.file.Diagnostics;
 import io.skep.compose.spec.StackModel;
 import io.skep.http.ApiRequest;
@@ -17,12 +18,16 @@ import java.util.List;
 final class NetworkPlanner {
     private NetworkPlanner() {}
 
-    static List<NetworkStep> plan(StackApi api, StackModel stack, Diagnostics diagnostics) throws IOException {
+    /** @param forCompose whether a new default network lets other containers join, as under Docker Compose */
+    static List<NetworkStep> plan(StackApi api, StackModel stack, boolean forCompose, Diagnostics diagnostics)
+            throws IOException {
         List<NetworkStep> steps = new ArrayList<>();
-        for (StackModel.Network network : stack.networks()) {
-            String name = network.name();
+        for (StackModel.Network declared : stack.networks()) {
+            String name = declared.name();
             JsonView current = api.find("/networks/" + ApiRequest.encode(name) + "?scope=swarm");
             boolean exists = current.text("Name").equals(name);
+            StackModel.Network network =
+                    (exists ? current.flag("Attachable") : forCompose) ? attachableByDefault(declared) : declared;
             if (network.external()) {
                 if (!exists) {
                     diagnostics.error(
@@ -48,6 +53,16 @@ final class NetworkPlanner {
             }
         }
         return steps;
+    }
+
+    private static StackModel.Network attachableByDefault(StackModel.Network network) {
+        ComposeNode origin = network.origin();
+        return network.external()
+                        || !origin.path().equals("networks.default")
+                        || origin.get("attachable").isPresent()
+                ? network
+                : new StackModel.Network(
+                        network.name(), origin, false, SpecEdits.with(network.spec(), true, "Attachable"));
     }
 
     private static List<String> differences(JsonView current, JsonView wanted, boolean adopted) {

@@ -138,7 +138,7 @@ public final class StackPlanner {
         Map<String, DeployedService> deployed = DeployedService.list(api, stack.name());
         files.read(deployed.values());
         List<StackChange> removals = removals(deployed.keySet());
-        List<NetworkStep> networks = NetworkPlanner.plan(api, stack, diagnostics);
+        List<NetworkStep> networks = NetworkPlanner.plan(api, stack, options.composeStops(), diagnostics);
         DataPlanner dataPlanner = new DataPlanner(api, stack.name(), diagnostics);
         Map<String, DataStep> data = new LinkedHashMap<>();
         for (StackModel.Data object : stack.data()) {
@@ -157,7 +157,8 @@ public final class StackPlanner {
                     now,
                     image != null ? image : image(service, now.at("Spec"), beforeBuilds),
                     nearLabels.getOrDefault(service.name(), Map.of()),
-                    addsRestartLabel));
+                    addsRestartLabel,
+                    ProjectLabels.areWanted(service.name(), deployed, options.composeStops())));
         }
         diagnostics.requireNoErrors();
 
@@ -228,7 +229,8 @@ public final class StackPlanner {
             JsonView deployed,
             ServiceImage image,
             Map<String, String> labels,
-            boolean addsRestartLabel)
+            boolean addsRestartLabel,
+            boolean addsProjectLabels)
             throws IOException {
         JsonView wanted = new JsonView(service.spec());
         JsonView current = deployed.at("Spec");
@@ -249,6 +251,9 @@ public final class StackPlanner {
         }
         if (RestartLabel.isIn(current) || addsRestartLabel) {
             spec = RestartLabel.addTo(spec, service);
+        }
+        if (addsProjectLabels) {
+            spec = ProjectLabels.addTo(spec, stack.name(), service);
         }
         spec = SpecEdits.with(spec, image.reference(), TASK, CONTAINER, "Image");
         spec = SpecEdits.with(spec, current.number(TASK, "ForceUpdate"), TASK, "ForceUpdate");

@@ -32,6 +32,7 @@ class ComposeLabelsTest {
     ComposeLabelsTest() throws YamlException {
         daemon.respond("/services", "[]");
         daemon.respond("/tasks", "[]");
+        daemon.respond("/skep/features", "{Level: 7}");
         daemon.respond(DRY_RUN, "{Services: [{}, {}]}");
     }
 
@@ -68,6 +69,62 @@ class ComposeLabelsTest {
 
         assertThat((step.change().action() + " " + new JsonView(step.spec()).text("Labels", "io.skep.compose")).strip())
                 .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''      | ''   | true  | app web
+            ''      | ''   | false | ''
+            app_web | {}   | true  | ''
+            app_db  | {}   | true  | ''
+            app_web | BOTH | false | app web
+            app_db  | BOTH | false | app web
+            """)
+    void onlyAStackThatComposeHasCreatedGetsItsLabels(
+            String deployed, String labels, boolean forCompose, String expected) throws Exception {
+        if (!deployed.isEmpty()) {
+            daemon.respond(
+                    "/services",
+                    "[{ID: id, Spec: {Name: %s, Mode: {Replicated: {}}, TaskTemplate: {ContainerSpec: {Labels: %s}}}}]"
+                            .formatted(
+                                    deployed,
+                                    labels.replace(
+                                            "BOTH",
+                                            "{com.docker.compose.project: app, com.docker.compose.service: x}")));
+        }
+
+        JsonView container = new JsonView(plan("{services: {web: {image: a}}}", forCompose)
+                        .services()
+                        .getFirst()
+                        .spec())
+                .at("TaskTemplate", "ContainerSpec", "Labels");
+
+        assertThat((container.text("com.docker.compose.project") + " " + container.text("com.docker.compose.service"))
+                        .strip())
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''    | {}                             | true  | true
+            ''    | {}                             | false | false
+            ''    | {default: {attachable: false}} | true  | false
+            false | {}                             | true  | false
+            true  | {}                             | false | true
+            """)
+    void composeCreatesAnAttachableDefaultNetwork(
+            String deployed, String networks, boolean forCompose, boolean expected) throws Exception {
+        if (!deployed.isEmpty()) {
+            daemon.respond("/networks/app_default", """
+                    {Name: app_default, Driver: overlay, Attachable: %s, Internal: false, EnableIPv6: false,
+                     Labels: {com.docker.stack.namespace: app}}
+                    """.formatted(deployed));
+        }
+
+        StackPlan plan = plan("{networks: " + networks + ", services: {web: {image: a}}}", forCompose);
+
+        assertThat(plan.networks().getFirst().network().spec()).containsEntry("Attachable", expected);
+        assertThat(diagnostics.all()).noneMatch(each -> each.message().contains("app_default"));
     }
 
     @Test
@@ -171,13 +228,15 @@ class ComposeLabelsTest {
     }
 
     private StackPlan plan(String volumes, String services) throws IOException {
-        StackModel stack = StackConverter.convert(
-                TestProjects.load("{volumes: {" + volumes + "}, services: {" + services + "}}", diagnostics),
-                RelativeBinds.SHIP,
-                diagnostics);
+        return plan("{volumes: {" + volumes + "}, services: {" + services + "}}", false);
+    }
+
+    private StackPlan plan(String yaml, boolean forCompose) throws IOException {
+        DeployOptions options = new DeployOptions(false, Resolve.NEVER, RegistryLogins.NONE);
+        StackModel stack =
+                StackConverter.convert(TestProjects.load(yaml, diagnostics), RelativeBinds.SHIP, diagnostics);
         try (StackApi api = new StackApi(daemon)) {
-            return new StackPlanner(
-                            api, stack, new DeployOptions(false, Resolve.NEVER, RegistryLogins.NONE), diagnostics)
+            return new StackPlanner(api, stack, forCompose ? options.withComposeStops() : options, diagnostics)
                     .plan(Map.of());
         }
     }

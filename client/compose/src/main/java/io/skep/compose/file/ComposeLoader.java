@@ -38,6 +38,7 @@ public final class ComposeLoader {
     private final Diagnostics diagnostics;
     private final LoadBudget budget = new LoadBudget();
     private final Set<UnsetVariable> unset = new LinkedHashSet<>();
+    private final Map<String, String> includedVariables = new HashMap<>();
 
     /** The includes and extended services that are being resolved, outermost first. */
     private final List<String> open = new ArrayList<>();
@@ -58,7 +59,11 @@ public final class ComposeLoader {
         return load(input, List.of(), diagnostics);
     }
 
-    /** Reads a project, and also activates the profiles of the services that a command names, as Compose does. */
+    /**
+     * Reads a project, and also activates the profiles of the services that a command names, as Compose does. Only
+     * these and their dependencies may be deployed from it, because the others may lack the variables of an
+     * {@code env_file}.
+     */
     public static ComposeProject load(ComposeInput input, List<String> services, Diagnostics diagnostics)
             throws ComposeException {
         ComposeProject project = loadValidParts(input, services, diagnostics);
@@ -114,6 +119,19 @@ public final class ComposeLoader {
         }
     }
 
+    /** Returns the variables of the environment and of a project's {@code .env}, without resolving its services. */
+    public static Map<String, String> projectVariables(ComposeInput input) throws ComposeException {
+        Diagnostics diagnostics = new Diagnostics();
+        try {
+            Map<String, String> variables = new ComposeLoader(input, diagnostics).projectVariables();
+            diagnostics.requireNoErrors();
+            return variables;
+        } catch (YamlException e) {
+            diagnostics.add(Severity.ERROR, e.position(), "", e.reason());
+            throw new ComposeException(diagnostics.all());
+        }
+    }
+
     /** Parses a file of variables on its own. */
     public static Map<String, String> parseVariables(ComposeSource source, Diagnostics diagnostics)
             throws YamlException {
@@ -159,13 +177,17 @@ public final class ComposeLoader {
         Map<String, ComposeNode> active = new LinkedHashMap<>();
         Map<String, ComposeNode> inactive = new LinkedHashMap<>();
         Set<String> allProfiles = new TreeSet<>();
+        Set<String> selected =
+                ReachableServices.from(named, name, root.get("services").members());
         for (Map.Entry<String, ComposeNode> entry :
                 root.get("services").members().entrySet()) {
             ComposeNode service = entry.getValue();
             List<String> needed = service.get("profiles").texts();
             allProfiles.addAll(needed);
             if (needed.isEmpty() || profiles.contains("*") || needed.stream().anyMatch(profiles::contains)) {
-                active.put(entry.getKey(), completed(service.without("profiles"), variables));
+                active.put(
+                        entry.getKey(),
+                        completed(service.without("profiles"), variables, selected.contains(entry.getKey())));
             } else {
                 inactive.put(entry.getKey(), service);
             }
@@ -179,6 +201,7 @@ public final class ComposeLoader {
                 inactive.keySet(),
                 allProfiles,
                 variables,
+                includedVariables,
                 unset,
                 files,
                 inputs);
@@ -341,8 +364,18 @@ public final class ComposeLoader {
                 ? sources(variableFiles, variableFiles.texts(), StackFiles.Kind.VARIABLES)
                 : dotEnv(include, directory);
         enter(include, sources.getFirst().name());
-        ComposeNode project = read(sources, directory, own.isEmpty() ? variables : variables(own, variables));
+        Map<String, String> visible = own.isEmpty() ? variables : variables(own, variables);
+        ComposeNode project = read(sources, directory, visible);
         open.removeLast();
+        for (String section : List.of("secrets", "configs")) {
+            for (ComposeNode object : project.get(section).members().values()) {
+                ComposeNode variable = object.get("environment");
+                String value = visible.get(variable.text());
+                if (value != null) {
+                    includedVariables.putIfAbsent(ComposeProject.includedKey(variable), value);
+                }
+            }
+        }
         budget.spend(include.position(), project);
         return project;
     }
@@ -401,8 +434,13 @@ public final class ComposeLoader {
         }
     }
 
-    /** Moves the content of {@code env_file} and {@code label_file} into the service. */
-    private ComposeNode completed(ComposeNode service, Map<String, String> variables) throws YamlException {
+    /**
+     * Moves the content of {@code env_file} and {@code label_file} into the service.
+     *
+     * @param selected whether the command may use the service; otherwise a missing {@code env_file} is no error
+     */
+    private ComposeNode completed(ComposeNode service, Map<String, String> variables, boolean selected)
+            throws YamlException {
         ComposeNode environment = service.get("environment");
         Map<String, ComposeNode> fromFiles = new LinkedHashMap<>();
         Function<String, @Nullable String> known = name -> {
@@ -411,8 +449,9 @@ public final class ComposeLoader {
         };
         for (ComposeNode file : service.get("env_file").items()) {
             String path = file.get("path").text();
-            boolean optional =
-                    file.get("required").isPresent() && !file.get("required").flag();
+            boolean optional = !selected
+                    || (file.get("required").isPresent()
+                            && !file.get("required").flag());
             if (!optional || files.kind(path) != ProjectFiles.Kind.MISSING) {
                 readPairs(file, path, file.get("format").isPresent(), known, fromFiles);
             }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param defaultName the name that the stack has if the command gives none
  * @param inactiveServices the services whose profiles are not active
  * @param profiles all that the services name, active or not
+ * @param includedVariables the values that only the secrets and configs of an included file see; use {@link #variable}
  */
 public record ComposeProject(
         String name,
@@ -24,6 +25,7 @@ public record ComposeProject(
         Set<String> inactiveServices,
         Set<String> profiles,
         Map<String, String> variables,
+        Map<String, String> includedVariables,
         Set<UnsetVariable> unsetVariables,
         ProjectFiles files,
         ProjectInputs inputs) {
@@ -32,6 +34,15 @@ public record ComposeProject(
 
     public Map<String, ComposeNode> services() {
         return root.get("services").members();
+    }
+
+    /** Returns the value of the variable that the key {@code environment} of a secret or config names, or null. */
+    public @Nullable String variable(ComposeNode environment) {
+        return includedVariables.getOrDefault(includedKey(environment), variables.get(environment.text()));
+    }
+
+    static String includedKey(ComposeNode environment) {
+        return environment.path() + "=" + environment.text();
     }
 
     /** Returns whether one of the {@link #services} is from the section {@code jobs}. */
@@ -79,6 +90,7 @@ public record ComposeProject(
                 inactiveServices,
                 profiles,
                 variables,
+                includedVariables,
                 unsetVariables,
                 files,
                 inputs);

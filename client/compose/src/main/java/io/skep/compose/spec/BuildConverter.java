@@ -100,8 +100,7 @@ final class BuildConverter {
                     id + ",\"src=" + absolute(secret.get("file").text()).replace("\"", "\"\"") + "\"");
         } else if (secret.get("environment").isSet()) {
             String variable = "SKEP_BUILD_SECRET_" + environment.size();
-            String value =
-                    scope.project().variables().get(secret.get("environment").text());
+            String value = scope.project().variable(secret.get("environment"));
             if (value == null) {
                 scope.diagnostics()
                         .error(

@@ -7,12 +7,14 @@ import io.skep.compose.file.ProjectFiles;
 import io.skep.compose.ship.StandInFiles;
 import io.skep.compose.spec.StackModel.Data;
 import io.skep.compose.spec.StackModel.DataKind;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -24,6 +26,9 @@ final class DataConverter {
     private static final int TOTAL_BYTES_MAX = 64 << 20;
     private static final long READABLE = 0444;
     private static final long EXECUTABLE = 0555;
+
+    /** A cluster stores no empty secret, but each node expands this template to nothing. */
+    private static final String EMPTY_TEMPLATE = "{{\"\"}}";
 
     private final StackScope scope;
     private final Map<String, Data> objects = new TreeMap<>();
@@ -99,7 +104,7 @@ final class DataConverter {
      */
     Map<String, Object> useFile(String name, ComposeNode source, String target, boolean keepMode) {
         if (!objects.containsKey(DataKind.CONFIG + " " + name)) {
-            put(DataKind.CONFIG, name, source, read(DataKind.CONFIG, source, CONFIG_BYTES_MAX));
+            put(DataKind.CONFIG, name, source, read(DataKind.CONFIG, source, CONFIG_BYTES_MAX), "");
         }
         ProjectFiles files = scope.project().files();
         long readOnly = files.kind(source.text()) == ProjectFiles.Kind.EXECUTABLE ? EXECUTABLE : READABLE;
@@ -137,17 +142,40 @@ final class DataConverter {
             }
         } else if (scope.isExternal(object)) {
             objects.put(kind + " " + name, new Data(kind, name, object, true, Map.of()));
+        } else if (kind == DataKind.SECRET && isEmptyFile(object)) {
+            scope.remark(object.get("file"), "the file is empty, and so is the secret");
+            put(kind, name, object, EMPTY_TEMPLATE.getBytes(UTF_8), "golang");
         } else {
-            put(kind, name, object, content(kind, object));
+            put(
+                    kind,
+                    name,
+                    object,
+                    content(kind, object),
+                    object.get("template_driver").text());
         }
     }
 
-    private void put(DataKind kind, String name, ComposeNode origin, byte[] content) {
+    private boolean isEmptyFile(ComposeNode object) {
+        String path = object.get("file").text();
+        ProjectFiles files = scope.project().files();
+        try {
+            return !path.isEmpty()
+                    && !object.get("environment").isPresent()
+                    && files.kind(path).isFile()
+                    && files.size(path) == 0
+                    && files.read(path).length == 0;
+        } catch (IOException _) {
+            // Reading the content reports it.
+            return false;
+        }
+    }
+
+    private void put(DataKind kind, String name, ComposeNode origin, byte[] content, String templateDriver) {
         SpecFields spec = new SpecFields()
                 .put("Name", name)
                 .put("Labels", scope.labels(origin.get("labels")))
                 .put("Data", Base64.getEncoder().encodeToString(content))
-                .objectUnlessEmpty("Templating", new SpecFields().copy("Name", origin.get("template_driver")));
+                .objectUnlessEmpty("Templating", new SpecFields().put("Name", templateDriver));
         objects.put(kind + " " + name, new Data(kind, name, origin, false, spec.toMap()));
     }
 
@@ -172,7 +200,7 @@ final class DataConverter {
         }
         ComposeNode origin = variable.or(object.get("content"));
         byte[] content = (variable.isPresent()
-                        ? scope.project().variables().getOrDefault(variable.text(), "")
+                        ? Objects.requireNonNullElse(scope.project().variable(variable), "")
                         : origin.text())
                 .getBytes(UTF_8);
         if (content.length == 0 && variable.isPresent()) {

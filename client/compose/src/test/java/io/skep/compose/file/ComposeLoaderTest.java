@@ -4,17 +4,22 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ComposeLoaderTest {
     private static final String WEB = "services:\n  web:\n    image: web\n";
@@ -78,6 +83,47 @@ class ComposeLoaderTest {
         }
         assertThat(TestProjects.load(WEB + "    user: x$PATH", diagnostics).toYaml())
                 .contains("user: x\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "web, true",
+        "app_web, true",
+        "'', false",
+        "db, false",
+        "api, false",
+        "front, false",
+        "linked, false",
+        "side, false",
+        "labelled, false"
+    })
+    void onlyAServiceThatIsUsedNeedsItsEnvFile(String named, boolean accepted) {
+        byte[] yaml = """
+                services:
+                  web: {image: a}
+                  db: {image: a, env_file: db.env}
+                  api: {image: a, depends_on: [db]}
+                  front: {image: a, depends_on: [api]}
+                  linked: {image: a, links: ["db:sql"]}
+                  side: {image: a, network_mode: "service:db"}
+                  labelled: {image: a, deploy: {labels: {io.skep.depends-on: "app_db:service_healthy"}}}
+                """.getBytes(UTF_8);
+        ComposeInput input = new ComposeInput(
+                "app",
+                List.of(new ComposeSource("compose.yaml", yaml)),
+                new MemoryProjectFiles(Map.of("compose.yaml", yaml)),
+                List.of(),
+                Map.of(),
+                Set.of(),
+                Set.of());
+        ThrowingCallable load =
+                () -> ComposeLoader.load(input, named.isEmpty() ? List.of() : List.of(named), diagnostics);
+
+        if (accepted) {
+            assertThatCode(load).doesNotThrowAnyException();
+        } else {
+            assertThatThrownBy(load).hasMessageContaining("services.db.env_file");
+        }
     }
 
     @Test

@@ -4,6 +4,11 @@ import static io.skep.compose.file.TestJson.assertJson;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.skep.common.json.JsonView;
+import io.skep.compose.file.ComposeProject;
+import io.skep.compose.file.Diagnostics;
+import io.skep.compose.file.TestProjects;
+import java.util.Base64;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -59,11 +64,44 @@ class DataConverterTest {
                 | configs.a also has the name app_a
             secrets: [{source: a, mode: "480"}] | secrets: {a: {external: true}} | services.web.secrets.mode \
                 | invalid value "480": expected permission bits such as 0440
-            secrets: [a] | secrets: {a: {file: empty.txt}} | secrets.a.file \
-                | empty.txt is empty; the cluster stores 1 to 511999 bytes. Keep other files in a volume or an \
+            configs: [a] | configs: {a: {file: empty.txt}} | configs.a.file \
+                | empty.txt is empty; the cluster stores 1 to 1023999 bytes. Keep other files in a volume or an \
             image
             """)
     void errors(String keys, String topLevel, String key, String message) throws Exception {
         Conversion.assertError(keys, topLevel, key, message);
+    }
+
+    @Test
+    void anEmptyFileBecomesATemplateWithoutOutput() throws Exception {
+        JsonView secret = new JsonView(Conversion.stack("secrets: [key]", "secrets: {key: {file: empty.txt}}")
+                .data()
+                .getFirst()
+                .spec());
+
+        assertThat(Base64.getDecoder().decode(secret.text("Data"))).asString().isEqualTo("{{\"\"}}");
+        assertThat(secret.text("Templating", "Name")).isEqualTo("golang");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', inner", "TOKEN=outer, outer"})
+    void aSecretOfAnIncludedFileSeesItsVariables(String dotEnv, String expected) throws Exception {
+        Diagnostics diagnostics = new Diagnostics();
+        ComposeProject project = TestProjects.load(
+                "include: [{path: part.yaml, env_file: part.env}]",
+                diagnostics,
+                "part.yaml",
+                "{services: {web: {image: a, secrets: [key]}}, secrets: {key: {environment: TOKEN}}}",
+                "part.env",
+                "TOKEN=inner",
+                ".env",
+                dotEnv);
+        StackModel stack = StackConverter.convert(project, RelativeBinds.SHIP, diagnostics);
+
+        assertThat(Base64.getDecoder()
+                        .decode(new JsonView(stack.data().getFirst().spec()).text("Data")))
+                .asString()
+                .isEqualTo(expected);
+        assertThat(project.toYaml()).doesNotContain(expected);
     }
 }

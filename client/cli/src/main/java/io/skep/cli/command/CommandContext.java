@@ -116,6 +116,10 @@ public record CommandContext(
                 JsonText.compactWithoutNulls(document instanceof JsonView view ? JsonEncoder.tree(view) : document));
     }
 
+    public CommandContext withEnvironment(Map<String, String> variables) {
+        return new CommandContext(out, err, variables, clock, secrets, browserUser);
+    }
+
     /** Returns a context that prints everything on standard error, to keep progress out of JSON output. */
     public CommandContext withOutputOnError() {
         return new CommandContext(err, err, environment, clock, secrets, browserUser);

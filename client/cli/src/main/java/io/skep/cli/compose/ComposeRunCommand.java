@@ -147,8 +147,7 @@ final class ComposeRunCommand extends ComposeVerb {
         AddedMounts mounts = options.prepare(terminal, session.api());
         // The notes of a first deployment say where the command's data goes.
         boolean isNew = session.resolver().findInProject(key) == null;
-        StackModel stack = session.report(
-                isNew, session.deployment(List.copyOf(project.services().keySet()))::model);
+        StackModel stack = session.report(isNew, session.deployment(List.of(key))::wholeModel);
         if (!noDependencies) {
             startDependencies(session, stack, isNew);
         }
@@ -158,9 +157,10 @@ final class ComposeRunCommand extends ComposeVerb {
         StackPlan plan =
                 session.report(isNew, diagnostics -> deployment.plan(deployment.model(diagnostics), diagnostics));
         StackPlan.ServiceStep step = plan.services().getFirst();
+        CommandContext withVariables = terminal.withEnvironment(project.variables());
         if (session.api().features().level() < RunOptions.VARIANT_LEVEL) {
             requireDeployedSpec(plan);
-            return options.run(terminal, session.api(), deployed(session, step), null, command);
+            return options.run(withVariables, session.api(), deployed(session, step), null, command);
         }
         RunSpec own = provide(session, deployment, plan);
         RunSpec spec = mounts.addTo(
@@ -185,7 +185,7 @@ final class ComposeRunCommand extends ComposeVerb {
                         ProjectLifecycle.replicas(ContainerListing.ofStack(session.api(), plan.name()), step.name()),
                         remove,
                         detach);
-        return options.run(terminal, session.api(), deployed(session, step), variant, command);
+        return options.run(withVariables, session.api(), deployed(session, step), variant, command);
     }
 
     private void readVariables() throws IOException {

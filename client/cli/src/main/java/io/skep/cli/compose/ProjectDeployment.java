@@ -121,10 +121,15 @@ final class ProjectDeployment {
 
     /** Converts the selected services for the cluster's present stack. */
     StackModel model(Diagnostics diagnostics) throws IOException {
+        return ServiceSelection.select(wholeModel(diagnostics), services, dependencies);
+    }
+
+    /** Also converts the other active services, which are not fit to be deployed. */
+    StackModel wholeModel(Diagnostics diagnostics) throws IOException {
         ComposeProject project = session.project(services, diagnostics).withScales(scales);
         ComposeSession.requireServices(project, scales.keySet());
         DeployedStack deployed = StackPlanner.deployed(session.api(), project.name());
-        StackModel stack = StackConverter.convert(
+        return StackConverter.convert(
                 project,
                 new BindOptions(
                         RelativeBinds.SHIP,
@@ -132,7 +137,6 @@ final class ProjectDeployment {
                         CommandSites.locate(session.api(), project, deployed, true, diagnostics)),
                 deployed,
                 diagnostics);
-        return ServiceSelection.select(stack, services, dependencies);
     }
 
     /** Builds the images that are needed, plans, and prints the findings. */

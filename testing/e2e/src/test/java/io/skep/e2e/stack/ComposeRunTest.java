@@ -102,6 +102,61 @@ class ComposeRunTest {
     }
 
     @Test
+    void scriptsFindAndJoinTheProjectAsUnderCompose() {
+        assertThat(manager.docker(
+                                        "ps",
+                                        "--format={{.Names}}",
+                                        "--filter=label=com.docker.compose.project=shop",
+                                        "--filter=label=com.docker.compose.service=web")
+                                .expect()
+                        + worker.docker(
+                                        "ps",
+                                        "--format={{.Names}}",
+                                        "--filter=label=com.docker.compose.project=shop",
+                                        "--filter=label=com.docker.compose.service=web")
+                                .expect())
+                .startsWith("shop_web.1.");
+        assertThat(manager.docker("run", "--rm", "--network=shop_default", "bb:1", "wget", "-qO-", "db/all")
+                        .expect())
+                .isEqualTo("row");
+    }
+
+    @Test
+    void commandsSeeTheProjectsVariablesAndHearOfItsEdits() throws IOException {
+        Files.writeString(Files.createDirectory(project.resolve("site")).resolve("compose.yaml"), """
+                services:
+                  web:
+                    image: bb:1
+                    pull_policy: never
+                    init: true
+                    command: sleep 9999
+                    volumes: ['./conf:/conf:ro', './motd:/motd:ro', 'data:/data']
+                    secrets: [blank]
+                  other: {image: 'bb:1', env_file: missing.env}
+                volumes: {data: {}}
+                secrets: {blank: {file: blank}}
+                """);
+        Shell.Result first = sh("""
+                cd site; mkdir conf; touch blank; echo old | tee conf/a >motd; echo PW=hunter2 >.env
+                skep compose run -e PW web sh -c 'echo $PW $(wc -c </run/secrets/blank)'
+                skep compose up -d web
+                skep compose exec -e PW web sh -c 'echo $PW'
+                """);
+        assertThat(first.lines()).as(first.err()).containsExactly("hunter2 0", "hunter2");
+        assertThat(first.err()).doesNotContain("not pinned", "older copy");
+
+        Shell.Result edited = sh("cd site; echo new | tee conf/a >motd; skep compose exec web cat /conf/a");
+        assertThat(edited.expect()).isEqualTo("old");
+        assertThat(edited.err())
+                .containsPattern("older copy of (./)?conf, (./)?motd")
+                .contains("skep compose restart web");
+        Shell.Result restarted = sh("cd site; skep compose restart web; skep compose exec web cat /conf/a /motd");
+        assertThat(restarted.lines()).as(restarted.err()).containsExactly("new", "new");
+        assertThat(restarted.err()).doesNotContain("older copy");
+        manager.skep("stack", "rm", "site").expect();
+    }
+
+    @Test
     void buildsAnImageThatIsMissingOrAskedFor() {
         Shell.Result runs = sh("""
                 mkdir built

@@ -81,6 +81,11 @@ final class ComposeConfigCommand extends ComposeVerb {
     }
 
     @Override
+    boolean concernsStack() {
+        return false;
+    }
+
+    @Override
     int run(ComposeSession session) throws IOException, InterruptedException {
         session.allowOffline();
         ComposeProject project = session.project(services);

@@ -44,6 +44,11 @@ final class ComposeListCommand extends ComposeVerb {
     }
 
     @Override
+    boolean concernsStack() {
+        return false;
+    }
+
+    @Override
     int run(ComposeSession session) throws IOException {
         Predicate<String> wanted = _ -> filters.isEmpty();
         for (String filter : filters) {

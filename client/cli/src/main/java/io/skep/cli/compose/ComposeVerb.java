@@ -44,11 +44,19 @@ abstract class ComposeVerb implements Callable<Integer> {
         return false;
     }
 
+    /** Returns whether the verb is about the project's stack, and so must not run beside Docker Compose. */
+    boolean concernsStack() {
+        return true;
+    }
+
     @Override
     public final Integer call() throws IOException, InterruptedException {
         try (ComposeSession session = Objects.requireNonNull(compose).open(daemon)) {
             if (session.dryRun() && !supportsDryRun()) {
                 throw new IOException(spec.qualifiedName() + " does not support --dry-run; nothing was changed");
+            }
+            if (concernsStack()) {
+                ComposeProjectGuard.check(session);
             }
             try {
                 return run(session);

@@ -42,6 +42,11 @@ final class ComposeVersionCommand extends ComposeVerb {
     }
 
     @Override
+    boolean concernsStack() {
+        return false;
+    }
+
+    @Override
     int run(ComposeSession session) {
         if (format == Format.JSON && !numberOnly) {
             session.terminal().printJson(Map.of("version", "v" + FOLLOWED));

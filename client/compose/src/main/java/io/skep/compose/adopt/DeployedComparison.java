@@ -1,6 +1,7 @@
 package io.skep.compose.adopt;
 
 import io.skep.common.json.JsonView;
+import io.skep.common.label.SkepLabel;
 import io.skep.common.label.StackLabels;
 import io.skep.compose.deploy.DeployOptions;
 import io.skep.compose.deploy.RegistryLogins;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +47,9 @@ public record DeployedComparison(List<String> differences, Map<String, String> i
     private static final Pattern IRRELEVANT = Pattern.compile(
             "Job|Tasks|UpdateStatus|RegistryAuth|Labels|Placement.*"
                     + "|Labels\\.io\\.skep\\.(depends-on|near|project|binds|volumes|backup|data|compose|protect|proxy|update).*");
+
+    /** The fields that a service gets from its networks, or from the label that replaces them. */
+    private static final Pattern NETWORKING = Pattern.compile("Networks.*|Labels\\.io\\.skep\\.(network-mode|aliases)");
 
     /**
      * Compares, and changes nothing.
@@ -68,7 +73,7 @@ public record DeployedComparison(List<String> differences, Map<String, String> i
             } catch (IOException e) {
                 return new DeployedComparison(List.of(String.valueOf(e.getMessage())), Map.of());
             }
-            return compare(api, nodeId, input);
+            return compareSupported(api, nodeId, input);
         } catch (ComposeException e) {
             return new DeployedComparison(
                     e.diagnostics().stream()
@@ -81,9 +86,65 @@ public record DeployedComparison(List<String> differences, Map<String, String> i
         }
     }
 
-    private static DeployedComparison compare(StackApi api, String nodeId, ComposeInput input) throws IOException {
-        Diagnostics diagnostics = new Diagnostics();
+    /** Leaves out the keys that no stack can have. Only Docker Compose can judge those, when it creates the project. */
+    private static DeployedComparison compareSupported(StackApi api, String nodeId, ComposeInput input)
+            throws IOException {
         DeployedStack deployed = StackPlanner.deployed(api, input.name());
+        Set<String> joining = joiningOtherStacks(input, deployed);
+        Set<String> ignored = new HashSet<>();
+        joining.forEach(key -> ignored.add("services." + key + ".network_mode"));
+        while (true) {
+            try {
+                return compare(
+                        api,
+                        nodeId,
+                        new ComposeInput(
+                                input.name(),
+                                input.sources(),
+                                input.files(),
+                                input.variableFiles(),
+                                input.environment(),
+                                input.profiles(),
+                                Set.copyOf(ignored)),
+                        deployed,
+                        joining);
+            } catch (ComposeException e) {
+                if (!ignored.addAll(e.diagnostics().stream()
+                        .filter(finding -> finding.severity() == Diagnostic.Severity.UNSUPPORTED)
+                        .map(Diagnostic::key)
+                        .toList())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Returns the keys of the services that use another project's network, in the files and in the stack. */
+    private static Set<String> joiningOtherStacks(ComposeInput input, DeployedStack deployed) throws IOException {
+        Set<String> keys = new HashSet<>();
+        ComposeLoader.loadValidParts(input, List.copyOf(deployed.specs().keySet()), new Diagnostics())
+                .services()
+                .forEach((key, service) -> {
+                    String mode = deployed.specs()
+                            .getOrDefault(serviceName(input, key), JsonView.EMPTY)
+                            .text("Labels", SkepLabel.NETWORK_MODE.key());
+                    if (service.get("network_mode").text().startsWith("container:")
+                            && mode.startsWith("service:")
+                            && !deployed.specs().containsKey(mode.substring("service:".length()))) {
+                        keys.add(key);
+                    }
+                });
+        return keys;
+    }
+
+    private static String serviceName(ComposeInput input, String key) {
+        return input.name() + "_" + key.replace('.', '-');
+    }
+
+    private static DeployedComparison compare(
+            StackApi api, String nodeId, ComposeInput input, DeployedStack deployed, Set<String> joining)
+            throws IOException {
+        Diagnostics diagnostics = new Diagnostics();
         ComposeProject project =
                 ComposeLoader.load(input, List.copyOf(deployed.specs().keySet()), diagnostics);
         StackModel all = StackConverter.convert(
@@ -127,12 +188,16 @@ public record DeployedComparison(List<String> differences, Map<String, String> i
                             diagnostics)
                     .plan(pinned);
             plan.removals().forEach(removal -> differences.add("service " + removal.name() + " is not in the files"));
-            plan.changedServices().forEach(step -> describe(step).ifPresent(differences::add));
+            for (StackPlan.ServiceStep step : plan.changedServices()) {
+                boolean joins =
+                        joining.stream().anyMatch(key -> serviceName(input, key).equals(step.name()));
+                describe(step, joins).ifPresent(differences::add);
+            }
         }
         return new DeployedComparison(differences, images);
     }
 
-    private static Optional<String> describe(StackPlan.ServiceStep step) {
+    private static Optional<String> describe(StackPlan.ServiceStep step, boolean joinsOtherStack) {
         if (step.id().isEmpty()) {
             // The owner has never started it.
             return Optional.empty();
@@ -140,6 +205,7 @@ public record DeployedComparison(List<String> differences, Map<String, String> i
         List<String> fields = step.change().fields().stream()
                 .map(StackChange.Field::path)
                 .filter(IRRELEVANT.asMatchPredicate().negate())
+                .filter(path -> !joinsOtherStack || !NETWORKING.matcher(path).matches())
                 .distinct()
                 .toList();
         return fields.isEmpty()
